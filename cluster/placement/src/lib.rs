@@ -61,6 +61,7 @@ mod plan;
 #[cfg(test)]
 mod plan_tests;
 pub mod singleton;
+mod succession;
 mod terms;
 mod upkeep;
 

@@ -15,6 +15,7 @@ use treewarden_base::task;
 use treewarden_runtime::{ActorRef, plumbing::Intake};
 
 use super::{
+    calls::hints::Hints,
     drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks},
@@ -35,6 +36,7 @@ pub(crate) struct Directory {
     /// Increases whenever the result of a lookup may have changed.
     generation: AtomicU64,
     pub(super) watches: Watches,
+    pub(super) hints: Hints,
     links: Weak<LinksShared>,
     pub(super) counters: Arc<LinkCounters>,
 }
@@ -155,6 +157,7 @@ impl Directory {
             wake: Notify::new(),
             generation: AtomicU64::new(0),
             watches: Watches::new(),
+            hints: Hints::default(),
             counters: links
                 .upgrade()
                 .map(|links| links.counters())

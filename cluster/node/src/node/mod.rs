@@ -597,6 +597,13 @@ impl Node {
         SingletonElection::for_tree(&self.inner.elections, name, options)
     }
 
+    /// Returns whether this node hands over its singletons in order to leave, or has left.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_leaving(&self) -> bool {
+        self.inner.elections.is_leaving()
+    }
+
     /// Returns the configuration of the Raft store, for `treewarden-consensus`. If it is configured
     /// but never requested, the node logs a warning.
     pub fn consensus_settings(&self) -> Option<&ConsensusSettings> {

@@ -389,6 +389,10 @@ impl SingletonElection {
         if self.is_running || *self.leaving.borrow() > 0 || self.runs_elsewhere() {
             return None;
         }
+        // The component that has created an internal singleton reports the effect in its own terms.
+        if self.name.starts_with('~') {
+            return None;
+        }
         // A node that is down gets no gossip, and the health check of membership reports it.
         if self.agent.state().is_down() {
             return None;

@@ -94,6 +94,10 @@ impl Elections {
         public.map(holders_of).collect()
     }
 
+    pub(crate) fn is_leaving(&self) -> bool {
+        *self.leaving.borrow() > 0
+    }
+
     pub(super) fn next_number(&self) -> u64 {
         self.created.fetch_add(1, Ordering::Relaxed)
     }

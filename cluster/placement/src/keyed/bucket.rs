@@ -34,6 +34,7 @@ use super::{
     actors::{Actors, Spawner},
     predecessors::Predecessors,
     protocol::Order,
+    reports::log_limited,
 };
 
 /// How often a handover checks its progress.
@@ -41,9 +42,6 @@ pub(super) const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// How long a handover waits for the accepted calls.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// How long an interrupted actor has for its current message and its cleanup.
-const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) struct Bucket<M: RemoteMessage> {
     settings: Arc<Settings>,
@@ -134,23 +132,28 @@ impl<M: RemoteMessage> Bucket<M> {
     async fn hand_over(self: Arc<Self>) {
         let keyed = &*self.settings.name;
         if !self.finish_within(DRAIN_TIMEOUT).await {
-            tracing::warn!(
+            log_limited!(
+                self.settings,
+                warn,
+                "actors did not finish their calls in the time of a handover; their queued tells \
+                 become dead letters, and their queued asks are repeated if there is another host",
                 keyed,
-                actors = self.actors.count(),
-                "actors did not finish their calls within {DRAIN_TIMEOUT:?} of a handover; the \
-                 queued asks go to the next holder, and the tells become dead letters"
+                actors = self.actors.count()
             );
             self.interrupt();
 
-            if !self.finish_within(STOP_TIMEOUT).await {
-                tracing::warn!(
+            if !self.finish_within(self.settings.shutdown_timeout).await {
+                log_limited!(
+                    self.settings,
+                    warn,
+                    "actors did not stop within the `shutdown_timeout` of a handover, and are killed",
                     keyed,
-                    "actors did not stop within {STOP_TIMEOUT:?}, and are killed"
+                    actors = self.actors.count()
                 );
                 self.actors.kill_running();
 
                 // Like a supervisor, this waits for code that does not yield.
-                while !self.finish_within(STOP_TIMEOUT).await {}
+                while !self.finish_within(DRAIN_TIMEOUT).await {}
             }
         }
 
@@ -160,9 +163,11 @@ impl<M: RemoteMessage> Bucket<M> {
         }
     }
 
-    /// Stops each actor that has finished, and returns whether none was left in time.
+    /// Stops each actor that has finished, and returns whether none was left in time. The time
+    /// in which an actor starts does not count, up to one start timeout in all.
     async fn finish_within(&self, timeout: Duration) -> bool {
-        let deadline = Instant::now() + timeout;
+        let mut deadline = Instant::now() + timeout;
+        let latest = deadline + self.settings.start_timeout;
         while Instant::now() < deadline {
             // Until the ingress actor has exited, each key can get further calls.
             if self.ingress.is_gone() {
@@ -172,7 +177,12 @@ impl<M: RemoteMessage> Bucket<M> {
                 self.actors.stop_idle(Duration::ZERO);
                 self.report_stops();
             }
+
+            let checked_at = Instant::now();
             sleep(CHECK_INTERVAL).await;
+            if self.actors.is_any_starting() {
+                deadline = latest.min(deadline + checked_at.elapsed());
+            }
         }
         false
     }
@@ -228,7 +238,8 @@ impl<M: RemoteMessage> Actor for Ingress<M> {
     type Error = Infallible;
 
     async fn handle(&mut self, call: Self::Msg, cx: &mut Context<Self>) -> Result<(), Infallible> {
-        self.0.deliver(call, Travelling::take(cx)).await;
+        let travelling = Travelling::take(cx);
+        self.0.deliver(call, travelling, || cx.myself());
         Ok(())
     }
 }

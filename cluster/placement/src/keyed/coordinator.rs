@@ -21,6 +21,7 @@ use super::{
     plan::{Planner, Standing},
     protocol::{Order, Report, Request, host_on, host_singleton},
 };
+use crate::succession::Succession;
 
 /// How long a host has to answer an order before it gets no further buckets.
 const ORDER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -34,6 +35,9 @@ struct Term {
 pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<(), Failure> {
     let node = &settings.node;
     let mut election = node.singleton_of_tree(&settings.name, settings.config.clone().into());
+    // Each host runs a coordinator, and stops it first. Its candidates are therefore the hosts that
+    // can take buckets.
+    let succession = Succession::follow(node, &election);
     let mut planner = Planner::new(settings.config.margin, settings.move_interval);
     let mut events = node.events();
     let mut term: Option<Term> = None;
@@ -80,6 +84,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
     }
 
     drop(term);
+    succession.step_down();
     election.resign();
 
     // If the node has stopped, the enclosing tree may still have other work.

@@ -13,7 +13,7 @@ use std::{
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use treewarden_base::{random::fresh_seed, sync::MutexExt};
 use treewarden_cluster::{
-    internal::Server,
+    internal::{Server, Turn, bucket_of, turn_target},
     remote::RemoteMessage,
     singleton::{SingletonCommand, SingletonConfig, SingletonElection},
 };
@@ -25,6 +25,7 @@ use super::{
     actors::Spawner,
     bucket::{Bucket, CHECK_INTERVAL},
     protocol::{Order, Report, Request, each, host_singleton, host_target, only},
+    reports,
 };
 
 /// How long a host that failed to open a bucket gets no further ones. Each attempt can take a bucket
@@ -73,6 +74,20 @@ pub(super) async fn serve<M: RemoteMessage>(
         .map_err(|_| format!("this node already runs a `Keyed` with the name {name:?}"))
         .map_err(Failure::msg)?;
 
+    let for_turns = host.clone();
+    let turns = Server::new(move |turn: Turn| match for_turns.bucket_of(&turn.key) {
+        Some(bucket) => bucket.actors.queue_turn(turn),
+        None => turn.granted.send(()),
+    });
+    let _turns = turns.expose(node, &format!("keyed/{name}/turns"), &turn_target(name))?;
+
+    let weak = Arc::downgrade(&host);
+    let is_own_key = move |key: &str| {
+        let bucket = weak.upgrade().and_then(|host| host.bucket_of(key));
+        bucket.is_some_and(|bucket| bucket.actors.is_current(key))
+    };
+    node.groups().hint_own_key(name, Arc::new(is_own_key));
+
     // The name of a bucket may still be visible at its previous holder.
     let _name_precedence = node.groups().mark_singleton_tree(&format!("/{name}"));
 
@@ -89,6 +104,7 @@ pub(super) async fn serve<M: RemoteMessage>(
         () = cx.cancelled() => {}
         () = host.follow(&mut election) => {}
         () = host.stop_idle_actors() => {}
+        () = reports::run(&settings) => {}
     }
 
     // The election goes on, because the node can lose its majority during the handover.
@@ -98,6 +114,7 @@ pub(super) async fn serve<M: RemoteMessage>(
         () = host.follow(&mut election) => {}
     }
     election.resign();
+    settings.log.summarize(name);
 
     // If the node has stopped, the enclosing tree may still have other work.
     cx.cancelled().await;
@@ -118,7 +135,7 @@ impl<M: RemoteMessage> Host<M> {
                 tracing::warn!(
                     keyed = &*self.settings.name,
                     "the actors of this node stop at once, because it was paused or has lost its \
-                     majority; queued asks go to the next holders, and tells become dead letters"
+                     majority; queued asks wait for another host, and tells become dead letters"
                 );
                 for bucket in self.stop_serving() {
                     bucket.interrupt();
@@ -136,6 +153,10 @@ impl<M: RemoteMessage> Host<M> {
 
     fn buckets(&self) -> Vec<Arc<Bucket<M>>> {
         self.state.locked().buckets.values().cloned().collect()
+    }
+
+    fn bucket_of(&self, key: &str) -> Option<Arc<Bucket<M>>> {
+        self.state.locked().buckets.get(&bucket_of(key)).cloned()
     }
 
     /// Closes all buckets, and waits until their actors have stopped.

@@ -10,6 +10,7 @@ mod host;
 mod plan;
 mod predecessors;
 mod protocol;
+mod reports;
 
 use std::{fmt, sync::Arc, time::Duration};
 
@@ -19,7 +20,10 @@ use treewarden_cluster::{Node, remote::RemoteMessage, singleton::SingletonConfig
 use treewarden_runtime::{Actor, Failure, Mailbox};
 use treewarden_supervisor::{Child, Shutdown, Supervisor};
 
-use self::actors::{BeforeStart, Spawner};
+use self::{
+    actors::{BeforeStart, Spawner},
+    reports::LogLimit,
+};
 
 /// The names of the buckets add a prefix and a number to this.
 const NAME_BYTES_MAX: usize = 128;
@@ -42,7 +46,8 @@ const NAME_BYTES_MAX: usize = 128;
 /// already in the mailbox. A failure is logged, and affects no other key.
 ///
 /// A failed start is retried four times within a second. The queued tells then become dead letters,
-/// and the queued asks fail with `Dead`.
+/// and the queued asks fail with `Dead`. A [start](Self::start_timeout) or a
+/// [cleanup](Self::shutdown_timeout) that hangs is killed.
 ///
 /// # Moves and failures of nodes
 ///
@@ -52,7 +57,8 @@ const NAME_BYTES_MAX: usize = 128;
 ///
 /// - When a bucket moves or its node stops gracefully, each actor has 5 seconds to handle the calls
 ///   that any node has accepted for it, and to send its deferred replies. Its successor starts after
-///   it has stopped.
+///   it has stopped. If no other node can take the keys, the calls of the stopping node fail with
+///   `NoReceiver` instead of waiting.
 /// - When a node crashes or is cut off, its keys start elsewhere after it is down and the
 ///   [margin](SingletonConfig::margin) has passed. The asks that were sent to it fail with an error
 ///   that is not safe to retry, and the tells that were sent to it may be lost.
@@ -109,8 +115,11 @@ struct Settings {
     config: SingletonConfig,
     mailbox: Mailbox,
     idle_timeout: Option<Duration>,
+    start_timeout: Duration,
+    shutdown_timeout: Duration,
     stall_timeout: Duration,
     move_interval: Duration,
+    log: LogLimit,
 }
 
 impl<M: RemoteMessage> Keyed<M> {
@@ -143,8 +152,11 @@ impl<M: RemoteMessage> Keyed<M> {
                 config: SingletonConfig::default(),
                 mailbox: Mailbox::default(),
                 idle_timeout: None,
+                start_timeout: Duration::from_secs(10),
+                shutdown_timeout: Duration::from_secs(5),
                 stall_timeout: Duration::from_secs(5),
                 move_interval: Duration::from_millis(100),
+                log: LogLimit::default(),
             },
             handle: node.groups().keyed(name),
             spawner: Arc::new(spawner),
@@ -166,11 +178,27 @@ impl<M: RemoteMessage> Keyed<M> {
         self
     }
 
-    /// Sets how long a call waits for capacity in the full mailbox of its key. The default is 5
-    /// seconds.
+    /// Sets how long the factory and [`Actor::started`] may take together. The default is 10 seconds.
     ///
-    /// The other keys of its bucket wait behind it. After this timeout, the calls to that key become
-    /// dead letters until its mailbox has capacity again. Such asks fail with `Refused`.
+    /// A start that takes longer is killed and not retried. The queued tells become dead letters, and
+    /// the queued asks fail with `Dead`.
+    pub fn start_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.start_timeout = capped(timeout);
+        self
+    }
+
+    /// Sets how long an actor that stops has for its tasks and [`Actor::stopped`] before it is killed.
+    /// The default is 5 seconds.
+    pub fn shutdown_timeout(mut self, timeout: Duration) -> Self {
+        self.settings.shutdown_timeout = capped(timeout);
+        self
+    }
+
+    /// Sets how long a full mailbox may take no message before its key counts as stalled. The default
+    /// is 5 seconds.
+    ///
+    /// Tells to a stalled key are returned as `Full`, and asks fail with `Refused`. The calls that
+    /// were accepted before keep waiting. Other keys never wait for a full mailbox.
     pub fn stall_timeout(mut self, timeout: Duration) -> Self {
         self.settings.stall_timeout = capped(timeout);
         self

@@ -49,6 +49,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   the calls that any node has accepted for it, and to send its deferred replies. Asks that it has
 ///   not begun go to the next holder, and tells that are left over become dead letters.
 ///   Its own calls to the name do not wait for the next holder.
+/// - When a node stops and no other node can take the singleton, the calls of that node fail with
+///   `NoReceiver` instead of waiting.
 /// - When the holder crashes or is cut off, the asks that were sent to it fail with an error that is
 ///   not [safe to retry](treewarden_cluster::remote::RemoteAskError::is_safe_to_retry). They are not
 ///   repeated, and the tells that were sent to it may be lost.
@@ -250,7 +252,7 @@ impl NameHolder {
                 singleton = &*self.name,
                 queued = actor.queue_depth(),
                 "the singleton did not finish its calls within {DRAIN_TIMEOUT:?} of a handover; \
-                 the queued asks go to the next holder, and the tells become dead letters"
+                 the queued asks go to the next holder if there is one, and the tells become dead letters"
             );
         }
         Ok(())

@@ -17,6 +17,7 @@ use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, Syste
 use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree, keys};
 
 pub use self::actor::Singleton;
+use crate::succession::Succession;
 
 /// Returns a child that runs a supervision tree while this node is the holder of a singleton. For one
 /// actor that other nodes call, use [`Singleton`].
@@ -79,7 +80,15 @@ fn tree_child(
     let last_tree = LastTree::default();
     Child::task(name.clone(), move |cx| {
         let election = node.singleton_of_tree(&name, config.clone());
-        serve(cx, election, node.groups(), make.clone(), last_tree.clone())
+        let succession = Succession::follow(&node, &election);
+        serve(
+            cx,
+            election,
+            succession,
+            node.groups(),
+            make.clone(),
+            last_tree.clone(),
+        )
     })
     .shutdown(Shutdown::SUPERVISOR)
 }
@@ -156,6 +165,7 @@ impl LastTree {
 async fn serve(
     cx: TaskContext,
     mut election: SingletonElection,
+    succession: Succession,
     groups: ClusterGroups,
     make: Arc<impl Fn(Term, Deposed) -> Supervisor>,
     last_tree: LastTree,
@@ -229,6 +239,7 @@ async fn serve(
         }
     }
 
+    succession.step_down();
     if tree.0.is_some() {
         stop(&mut tree, &election).await;
     }

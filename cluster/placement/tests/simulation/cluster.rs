@@ -239,10 +239,25 @@ impl Cluster {
 
     /// Stops a machine gracefully, and checks that its singleton has finished its cleanup.
     pub(super) fn stop(&mut self, machine: usize, order: Stop) {
+        self.stop_together(&[machine], order);
+    }
+
+    /// Begins the stops of these machines at the same time, and waits for all of them.
+    pub(super) fn stop_together(&mut self, machines: &[usize], order: Stop) {
+        let begin = |machine: &usize| self.begin_stop(*machine, order);
+        let stops: Vec<_> = machines.iter().map(begin).collect();
+        for (machine, stopping) in machines.iter().zip(stops) {
+            self.join(stopping);
+            self.members[*machine] = None;
+            self.with_open_terms(*machine, |_| panic!("the cleanup was cut short"));
+        }
+    }
+
+    fn begin_stop(&mut self, machine: usize, order: Stop) -> oneshot::Receiver<()> {
         self.note(format!("stop {machine}, {order:?}"));
         let agent = self.member(machine).agent.clone();
         let program = self.member(machine).program.clone();
-        let stopping = self.spawn(machine, async move {
+        self.spawn(machine, async move {
             let Some(program) = program else {
                 return agent.leave().await.unwrap();
             };
@@ -251,11 +266,7 @@ impl Cluster {
             }
             program.tree.shutdown().await;
             program.node.shutdown().await;
-        });
-        self.join(stopping);
-
-        self.members[machine] = None;
-        self.with_open_terms(machine, |_| panic!("the cleanup was cut short"));
+        })
     }
 
     pub(super) fn kill(&mut self, machine: usize) {

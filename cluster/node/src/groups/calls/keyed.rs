@@ -2,25 +2,38 @@
 //!
 //! Each key belongs to one of [`BUCKETS`] buckets. The holder of a bucket registers an ingress actor
 //! under the bucket's name, so a call to a key is a [call by name](super::named) that carries the key.
+//!
+//! The keys of a bucket share its flow control, so a host accepts calls even for a key whose mailbox
+//! is full. If many of them wait there, it registers the key's [`full_name`]. While that name exists,
+//! each tell to the key first waits for its [`Turn`].
 
 use std::{
     any::Any,
     fmt,
     pin::Pin,
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock, Weak,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
 };
 
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 use treewarden_runtime::{
-    Reply,
-    plumbing::guest,
+    AskError, Reply,
     routing::{AskTerms, hash_of},
     wire::{self, Import, ReplySource, Site},
 };
 
-use super::{ActorHandle, Route, WaitLimits, ask::Question, named::Named};
+use super::{
+    ActorHandle, Route, WaitLimits,
+    ask::Question,
+    named::{Named, deadline_of},
+};
 use crate::{
     groups::{ClusterGroups, ClusterTellError},
+    membership::NodeId,
     remote::{CodecError, Payload, RemoteAskError, RemoteMessage, RemoteTellError},
 };
 
@@ -35,8 +48,34 @@ pub fn bucket_name(name: &str, bucket: usize) -> String {
     format!("{BUCKET_PREFIX}{name}/{bucket}")
 }
 
-fn bucket_of(key: &str) -> usize {
+/// Returns the number of a key's bucket.
+pub fn bucket_of(key: &str) -> usize {
     (hash_of(key) % BUCKETS as u64) as usize
+}
+
+/// Returns the cluster-wide name that a host holds while it has too many calls for a key.
+pub fn full_name(name: &str, key: &str) -> String {
+    format!("~full/{name}/{:x}", hash_of(key))
+}
+
+/// Returns the name under which each host of the keyed set `name` serves [`Turn`]s.
+pub fn turn_target(name: &str) -> String {
+    format!("~full/{name}")
+}
+
+/// A request that a host answers when the earlier calls of a key are in its mailbox. It is refused if
+/// the key makes no progress.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Turn {
+    /// The key.
+    pub key: String,
+    /// The permission to send one tell.
+    pub granted: Reply<()>,
+}
+
+impl RemoteMessage for Turn {
+    const NAME: &'static str = "treewarden/keyed-turn";
+    const VERSION: u32 = 1;
 }
 
 /// A handle of all actors of a `treewarden::keyed::Keyed`. It is cheap to clone.
@@ -83,13 +122,19 @@ impl<M: RemoteMessage> KeyedHandle<M> {
         let number = bucket_of(&key);
         let bucket = keys.buckets[number].get_or_init(|| {
             let name = bucket_name(&keys.name, number);
-            Arc::new(Named::new(keys.groups.clone(), &name, keys.limits))
+            Arc::new(Named::new(
+                keys.groups.clone(),
+                &name,
+                keys.name.clone(),
+                keys.limits,
+            ))
         });
 
         ActorHandle(Route::Key(Arc::new(OfKey {
             name: keys.name.clone(),
             key: key.into(),
             bucket: bucket.clone(),
+            not_full_at: AtomicU64::new(u64::MAX),
         })))
     }
 }
@@ -145,6 +190,8 @@ struct OfKey<M> {
     name: Arc<str>,
     key: Arc<str>,
     bucket: Arc<Named<KeyedCall<M>>>,
+    /// The last generation of the directory in which the key had no [`full_name`].
+    not_full_at: AtomicU64,
 }
 
 impl<M: RemoteMessage> OfKey<M> {
@@ -152,9 +199,40 @@ impl<M: RemoteMessage> OfKey<M> {
         KeyedCall {
             key: self.key.clone(),
             message,
-            asker: 0,
-            replies: None,
+            timeout: None,
+            replies: Weak::new(),
         }
+    }
+
+    /// Returns the key's host if it has too many calls for the key. An actor cannot wait for its own
+    /// mailbox, so it gets `None`.
+    fn full_host(&self) -> Option<NodeId> {
+        let groups = &self.bucket.groups;
+        let generation = groups.generation();
+        if self.not_full_at.load(Ordering::Relaxed) == generation {
+            return None;
+        }
+
+        let Some(found) = groups.whereis(&full_name(&self.name, &self.key)) else {
+            self.not_full_at.store(generation, Ordering::Relaxed);
+            return None;
+        };
+        let must_wait = found.is_reachable && !groups.is_own_key(&self.name, &self.key);
+        must_wait.then_some(found.address.node)
+    }
+
+    /// Waits for a [`Turn`], and returns whether the tell may be sent. If the host is lost, the tell
+    /// waits for the next one as usual.
+    async fn wait_for_turn(&self, host: NodeId) -> bool {
+        let Some(links) = self.bucket.groups.directory.links() else {
+            return true;
+        };
+        let host = links.remote::<Turn>(&host, &turn_target(&self.name));
+        drop(links);
+
+        let key = self.key.to_string();
+        let answer = host.ask(|granted| Turn { key, granted }).run().await;
+        answer != Err(AskError::Refused.into())
     }
 
     /// Takes the message out of its call, and names the key in place of its bucket.
@@ -190,6 +268,13 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
 
     fn tell(&self, message: M) -> Boxed<'_, Result<(), ClusterTellError<M>>> {
         Box::pin(async move {
+            // The box keeps the future of a tell that need not wait small.
+            if let Some(host) = self.full_host()
+                && !Box::pin(self.wait_for_turn(host)).await
+            {
+                return Err(ClusterTellError::Remote(RemoteTellError::Full(message)));
+            }
+
             let told = self.bucket.tell(self.call(message)).await;
             told.map_err(|error| self.tell_error(error))
         })
@@ -199,6 +284,9 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
         let Some(holder) = self.bucket.running_holder() else {
             return Err(self.no_receiver(message));
         };
+        if self.full_host().is_some() {
+            return Err(ClusterTellError::Remote(RemoteTellError::Full(message)));
+        }
         let told = holder.try_tell(self.call(message));
         told.map_err(|error| self.tell_error(error))
     }
@@ -209,7 +297,16 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
         question: Question<'a, M, Answer>,
     ) -> Boxed<'a, Result<Answer, RemoteAskError>> {
         Box::pin(async move {
-            let question = Box::new(|reply| self.call(question(reply)));
+            // Also in a move: the key's next actor starts only after this one has stopped.
+            if self.bucket.groups.is_own_key(&self.name, &self.key) {
+                return Err(AskError::SelfAsk.into());
+            }
+
+            let timeout = deadline_of(&terms).map(|deadline| deadline - Instant::now());
+            let question = Box::new(move |reply| KeyedCall {
+                timeout,
+                ..self.call(question(reply))
+            });
             let answer = self.bucket.ask(terms, question).await;
             answer.map_err(|error| match error {
                 RemoteAskError::NoReceiver { .. } => RemoteAskError::NoReceiver {
@@ -227,8 +324,8 @@ pub fn shortened(key: &str) -> &str {
     end.map_or(key, |(end, _)| &key[..end])
 }
 
-/// A message with its key. On the wire, the key's length as a little-endian `u32` and the key
-/// precede the message's own encoding.
+/// A message with its key. On the wire, the timeout in milliseconds, the key's length and the key
+/// precede the message's own encoding. Both numbers are a little-endian `u32`.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct KeyedCall<M> {
     /// The key of the receiver.
@@ -236,18 +333,29 @@ pub struct KeyedCall<M> {
     pub key: Arc<str>,
     /// The message for that actor.
     pub message: M,
-    /// The [actor](guest::current) that has decoded this call, or 0. An ask is decoded by its
-    /// caller, unless it has crossed a link.
+    /// How long the caller of an ask waits at most.
     #[serde(skip)]
-    pub asker: usize,
-    /// Present if the decoded message contains replies.
+    timeout: Option<Duration>,
+    /// The replies of a decoded message.
     #[serde(skip)]
-    pub replies: Option<Arc<OpenReplies>>,
+    pub replies: Weak<OpenReplies>,
 }
 
-/// Holds a value until all replies of one message have been sent or dropped. A reference count of
-/// that value thus shows whether an actor owes replies.
-pub type OpenReplies = OnceLock<Arc<()>>;
+/// Stands for a missing timeout, and for one of more than 49 days.
+const NO_TIMEOUT: u32 = u32::MAX;
+
+/// Exists until all replies of one message have been sent or dropped.
+#[derive(Debug, Default)]
+pub struct OpenReplies {
+    deadline: OnceLock<Instant>,
+}
+
+impl OpenReplies {
+    /// Returns whether a caller may still wait for one of the replies.
+    pub fn are_awaited(&self, now: Instant) -> bool {
+        self.deadline.get().is_none_or(|deadline| now < *deadline)
+    }
+}
 
 impl<M: RemoteMessage> RemoteMessage for KeyedCall<M> {
     const NAME: &'static str = M::NAME;
@@ -255,6 +363,10 @@ impl<M: RemoteMessage> RemoteMessage for KeyedCall<M> {
     const IS_SELF_DESCRIBING: bool = M::IS_SELF_DESCRIBING;
 
     fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
+        let millis = self.timeout.map(|time| time.as_micros().div_ceil(1000));
+        let millis = millis.and_then(|millis| u32::try_from(millis).ok());
+        out.extend(&millis.unwrap_or(NO_TIMEOUT).to_le_bytes())?;
+
         // A longer key exceeds the limit of every link.
         let length = u32::try_from(self.key.len()).unwrap_or(u32::MAX);
         out.extend(&length.to_le_bytes())?;
@@ -264,10 +376,13 @@ impl<M: RemoteMessage> RemoteMessage for KeyedCall<M> {
 
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let invalid = || CodecError::Failed("the message does not start with a key".into());
+        let (millis, bytes) = bytes.split_first_chunk().ok_or_else(invalid)?;
+        let millis = u32::from_le_bytes(*millis);
+        let timeout = (millis != NO_TIMEOUT).then(|| Duration::from_millis(millis.into()));
         let (key, message) = split_key(bytes).ok_or_else(invalid)?;
 
         let replies = Arc::<OpenReplies>::default();
-        let (message, has_reply) = wire::has_reply(|| match wire::importer() {
+        let (message, count) = wire::count_replies(|| match wire::importer() {
             Some(importer) => {
                 let replies = replies.clone();
                 let tracking = Arc::new(Tracking { importer, replies });
@@ -275,11 +390,16 @@ impl<M: RemoteMessage> RemoteMessage for KeyedCall<M> {
             }
             None => M::decode(message),
         });
+
+        // Further replies belong to other callers, whose timeouts are unknown.
+        if let Some(timeout) = timeout.filter(|_| count == 1) {
+            replies.deadline.get_or_init(|| Instant::now() + timeout);
+        }
         Ok(Self {
             key: key.into(),
             message: message?,
-            asker: guest::current(),
-            replies: has_reply.then_some(replies),
+            timeout,
+            replies: Arc::downgrade(&replies),
         })
     }
 }

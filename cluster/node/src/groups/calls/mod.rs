@@ -2,6 +2,7 @@
 
 mod ask;
 mod blocking;
+pub(super) mod hints;
 pub(crate) mod keyed;
 mod monitor;
 mod named;
@@ -134,6 +135,7 @@ impl ClusterGroups {
         ActorHandle(Route::Name(Arc::new(Named::new(
             self.clone(),
             name,
+            name.into(),
             limits,
         ))))
     }

@@ -73,6 +73,8 @@ impl Default for WaitLimits {
 pub(super) struct Named<M> {
     pub(super) groups: ClusterGroups,
     pub(super) name: String,
+    /// The singleton or keyed set that provides the holders, if there is one with this name.
+    provider: Arc<str>,
     wait_time: Duration,
     lookup: Mutex<Lookup<M>>,
     /// Has a permit for each further call that may wait.
@@ -86,7 +88,7 @@ pub(super) struct Named<M> {
 /// polling it.
 struct Search {
     /// The task holds the write lock until it ends. The readers are then woken in their order.
-    has_found: Arc<RwLock<bool>>,
+    outcome: Arc<RwLock<Result<(), NoHolder>>>,
     /// Ends the task when the last waiting call is dropped.
     _interest: oneshot::Sender<()>,
 }
@@ -121,17 +123,26 @@ impl<M> Clone for Holder<M> {
 }
 
 /// The reason why a call got no holder.
+#[derive(Clone, Copy)]
 enum NoHolder {
     TimedOut,
+    /// This node stops, and no other one can become the holder.
+    Deserted,
     TooManyCalls,
     ShutDown,
 }
 
 impl<M: RemoteMessage> Named<M> {
-    pub(super) fn new(groups: ClusterGroups, name: &str, limits: WaitLimits) -> Self {
+    pub(super) fn new(
+        groups: ClusterGroups,
+        name: &str,
+        provider: Arc<str>,
+        limits: WaitLimits,
+    ) -> Self {
         Self {
             groups,
             name: name.to_owned(),
+            provider,
             wait_time: limits.time,
             lookup: Mutex::new(Lookup {
                 generation: None,
@@ -337,9 +348,7 @@ impl<M: RemoteMessage> Named<M> {
     async fn await_search(self: &Arc<Self>) -> Result<Holder<M>, NoHolder> {
         loop {
             let search = self.join_search().ok_or(NoHolder::ShutDown)?;
-            if !*search.has_found.read().await {
-                return Err(NoHolder::ShutDown);
-            }
+            (*search.outcome.read().await)?;
 
             // The holder may have been lost again before this call was polled.
             if let Some(holder) = self.cached().filter(needs_no_link) {
@@ -352,18 +361,18 @@ impl<M: RemoteMessage> Named<M> {
     fn join_search(self: &Arc<Self>) -> Option<Arc<Search>> {
         let links = self.groups.directory.links()?;
         let mut current = self.search.locked();
-        let is_running = |search: &Arc<Search>| search.has_found.try_read().is_err();
+        let is_running = |search: &Arc<Search>| search.outcome.try_read().is_err();
         if let Some(search) = current.upgrade().filter(is_running) {
             return Some(search);
         }
 
         let (interest, abandoned) = oneshot::channel();
         let search = Arc::new(Search {
-            has_found: Arc::default(),
+            outcome: Arc::new(RwLock::new(Err(NoHolder::ShutDown))),
             _interest: interest,
         });
-        let has_found = search.has_found.clone().try_write_owned();
-        let mut has_found = has_found.expect("the lock is new");
+        let outcome = search.outcome.clone().try_write_owned();
+        let mut outcome = outcome.expect("the lock is new");
         *current = Arc::downgrade(&search);
         drop(current);
 
@@ -372,7 +381,7 @@ impl<M: RemoteMessage> Named<M> {
             tokio::select! {
                 biased;
                 _ = abandoned => {}
-                found = named.follow_directory() => *has_found = found.is_ok(),
+                found = named.follow_directory() => *outcome = found,
             }
         });
         Some(search)
@@ -398,6 +407,18 @@ impl<M: RemoteMessage> Named<M> {
                 () = connect => {}
                 change = name.changed() => change.ok_or(NoHolder::ShutDown)?,
                 () = sleep(REDIAL_INTERVAL), if unconnected.is_some() => {}
+                () = self.until_deserted(), if unconnected.is_none() => return Err(NoHolder::Deserted),
+            }
+        }
+    }
+
+    /// Resolves when the name gets no further holder. That depends on membership, so it is polled.
+    async fn until_deserted(&self) {
+        loop {
+            match self.groups.is_deserted(&self.provider) {
+                Some(true) => return,
+                Some(false) => sleep(REDIAL_INTERVAL).await,
+                None => pending().await,
             }
         }
     }
@@ -450,7 +471,7 @@ impl<M: RemoteMessage> Named<M> {
 
     fn tell_error(&self, reason: NoHolder, message: M) -> ClusterTellError<M> {
         ClusterTellError::Remote(match reason {
-            NoHolder::TimedOut => RemoteTellError::NoReceiver {
+            NoHolder::TimedOut | NoHolder::Deserted => RemoteTellError::NoReceiver {
                 message,
                 target: self.describe(),
             },
@@ -461,7 +482,7 @@ impl<M: RemoteMessage> Named<M> {
 
     fn ask_error(&self, reason: NoHolder) -> RemoteAskError {
         match reason {
-            NoHolder::TimedOut => RemoteAskError::NoReceiver {
+            NoHolder::TimedOut | NoHolder::Deserted => RemoteAskError::NoReceiver {
                 target: self.describe(),
             },
             NoHolder::TooManyCalls => AskError::Refused.into(),
@@ -479,7 +500,7 @@ fn needs_no_link<M>(holder: &Holder<M>) -> bool {
 }
 
 /// Returns the deadline that an ask with these terms has, which it may inherit in a handler.
-fn deadline_of(terms: &AskTerms) -> Option<Instant> {
+pub(super) fn deadline_of(terms: &AskTerms) -> Option<Instant> {
     if let Some(context) = &terms.context {
         return terms.deadline.into_iter().chain(context.deadline()).min();
     }

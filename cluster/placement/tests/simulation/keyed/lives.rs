@@ -5,9 +5,6 @@ use treewarden_runtime::{AskError, Mailbox};
 
 use super::*;
 
-/// Enough keys that some share a bucket with any other key.
-const NEIGHBORS: usize = 1000;
-
 #[test]
 fn call_that_races_with_a_stop_reaches_the_next_actor() {
     let ends: [fn() -> Msg; 3] = [|| Msg::Stop, || Msg::Drain, || Msg::Crash];
@@ -122,26 +119,47 @@ fn slow_factory_delays_only_its_own_key() {
 }
 
 #[test]
-fn hung_actor_delays_its_neighbors_once() {
-    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(4)).stall_timeout(SECOND));
+fn hung_factory_is_killed_and_its_asks_end() {
+    let mut game = Game::alone(|keyed| keyed);
     game.on(0, async |rooms| {
-        let hung = rooms.of("hung");
-        hung.tell(Msg::Sleep(60 * SECOND)).await.unwrap();
-        for delay in [SECOND, Duration::ZERO] {
-            let started = Instant::now();
-            for number in 0..10 {
-                hung.tell(Msg::Note(number)).await.unwrap();
-            }
-            let others = locate_all(rooms.clone(), NEIGHBORS).await;
-            assert!(others.iter().all(Result::is_ok));
-            assert!(started.elapsed().abs_diff(delay) < SECOND / 10);
-        }
-        assert_eq!(hung.ask(Msg::Locate).await, Err(AskError::Refused.into()));
+        let started = Instant::now();
+        let room = rooms.of(UNBORN);
+        let answer = room.ask(Msg::Locate).timeout(20 * SECOND).await;
+        assert_eq!(answer, Err(AskError::Dead.into()));
+        assert!(started.elapsed().abs_diff(10 * SECOND) < SECOND);
     });
+    game.cluster.run_for(SECOND);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
 
-    game.cluster.run_for(60 * SECOND);
-    assert_eq!(game.notes("hung"), [0, 1, 2, 3]);
-    assert_eq!(game.dead_letters(0), 17);
+#[test]
+fn hung_cleanup_is_killed_and_the_next_actor_starts() {
+    for end in [Some(Msg::Stop), Some(Msg::Drain), Some(Msg::Crash), None] {
+        let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND / 2));
+        game.log.locked().cleanup = 600 * SECOND;
+        game.on(0, async |rooms| {
+            let started = Instant::now();
+            let room = rooms.of("a");
+            room.tell(end.unwrap_or(Msg::Note(0))).await.unwrap();
+            sleep(SECOND).await;
+            assert_eq!(room.ask(Msg::Locate).timeout(10 * SECOND).await, Ok(0));
+            assert!((5 * SECOND..6 * SECOND).contains(&started.elapsed()));
+        });
+        assert_eq!(game.starts("a"), 2);
+    }
+}
+
+#[test]
+fn reply_whose_ask_has_timed_out_keeps_no_actor() {
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND));
+    game.on(0, async |rooms| {
+        let room = rooms.of("a");
+        let asking = room.ask(|reply| Msg::Defer(600 * SECOND, reply));
+        let answer = asking.timeout(3 * SECOND).await;
+        assert_eq!(answer, Err(AskError::Timeout.into()));
+    });
+    game.cluster.run_for(SECOND);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
 }
 
 #[test]

@@ -1,7 +1,12 @@
 //! The actors of a [`Keyed`]. `lives` has the cases of one node, and `moves` those of a cluster.
+//! `overload` has those of full mailboxes, `stops` those of graceful stops, and `reports` those of
+//! logs and health checks.
 
 mod lives;
 mod moves;
+mod overload;
+mod reports;
+mod stops;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -21,11 +26,18 @@ use super::program::Program;
 const ROOMS: &str = "room";
 const MILLISECOND: Duration = Duration::from_millis(1);
 
-/// The factory always fails for this key.
+/// Enough keys that some share a bucket with any other key.
+const NEIGHBORS: usize = 1000;
+
+/// The factory always fails for the keys that start with this.
 const BROKEN: &str = "broken";
 /// The factory takes [`SLOW_TIME`] for this key.
 const SLOW: &str = "slow";
-const SLOW_TIME: Duration = Duration::from_secs(3);
+const SLOW_TIME: Duration = Duration::from_secs(7);
+/// The factory never returns for the keys that start with this.
+const UNBORN: &str = "unborn";
+
+const RETURNED: &str = "returned";
 
 #[derive(Serialize, Deserialize)]
 enum Msg {
@@ -37,6 +49,10 @@ enum Msg {
     Defer(Duration, Reply<usize>),
     /// Asks this room for its machine, and answers with the result.
     Relay(ActorHandle<Msg>, Reply<Result<usize, String>>),
+    /// Tells a note to this room. If that is returned, it becomes a note of the key [`RETURNED`].
+    Pass(ActorHandle<Msg>, u32),
+    /// Takes this time, and is then appended to the log of its key.
+    Work(Duration, u32),
     Stop,
     Drain,
     Crash,
@@ -69,7 +85,8 @@ impl Room {
     async fn new(key: String, machine: usize, log: Arc<Mutex<Log>>) -> Result<Self, Failure> {
         *log.locked().starts.entry(key.clone()).or_default() += 1;
         match &*key {
-            BROKEN => return Err(Failure::msg("this key never starts")),
+            key if key.starts_with(BROKEN) => return Err(Failure::msg("this key never starts")),
+            key if key.starts_with(UNBORN) => std::future::pending().await,
             SLOW => sleep(SLOW_TIME).await,
             _ => {}
         }
@@ -80,6 +97,11 @@ impl Room {
         }
         drop(locked);
         Ok(Self { key, machine, log })
+    }
+
+    fn note(&self, key: &str, number: u32) {
+        let mut log = self.log.locked();
+        log.notes.entry(key.to_owned()).or_default().push(number);
     }
 }
 
@@ -95,9 +117,16 @@ impl Actor for Room {
 
     async fn handle(&mut self, message: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         match message {
-            Msg::Note(number) => {
-                let mut log = self.log.locked();
-                log.notes.entry(self.key.clone()).or_default().push(number);
+            Msg::Note(number) => self.note(&self.key, number),
+            Msg::Work(time, number) => {
+                sleep(time).await;
+                self.note(&self.key, number);
+            }
+            Msg::Pass(other, number) => {
+                let told = other.tell(Msg::Note(number)).await;
+                if let Err(Msg::Note(number)) = told.map_err(|error| error.into_message()) {
+                    self.note(RETURNED, number);
+                }
             }
             Msg::Locate(reply) => reply.send(self.machine),
             Msg::Sleep(time) => sleep(time).await,

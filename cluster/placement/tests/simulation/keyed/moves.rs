@@ -11,7 +11,7 @@ use crate::simulation::program::Worker;
 
 impl Game {
     /// Starts `hosts` nodes with rooms, and a last one without. Waits until the hosts share the keys.
-    fn with_caller(hosts: usize) -> Self {
+    pub(super) fn with_caller(hosts: usize) -> Self {
         let mut game = Self::new(hosts + 1);
         game.cluster.start(hosts, Kind::Plain);
         (0..hosts).for_each(|machine| game.start(machine));
@@ -21,7 +21,7 @@ impl Game {
 
     /// Waits until the first `hosts` machines have equal shares of all buckets.
     #[track_caller]
-    fn until_balanced(&mut self, hosts: usize) {
+    pub(super) fn until_balanced(&mut self, hosts: usize) {
         for _ in 0..300 {
             let loads: Vec<_> = (0..hosts)
                 .map(|machine| self.gauge(machine, "keyed_buckets"))

@@ -145,6 +145,20 @@ pub(super) async fn call_at_random(site: Site, mut random: Random) {
     }
 }
 
+/// Makes each actor busy, and queues random tells behind that.
+pub(super) async fn tell_backlogs(site: Site, mut random: Random) {
+    let teller = site.new_party();
+    for key in 0..KEYS {
+        let backlog = (0..5).map(|_| random_handling(site.plan.severity, key, &mut random));
+        for handling in [Handling::Busy(SECOND / 2)].into_iter().chain(backlog) {
+            let (is_ask, may_wait) = (false, true);
+            let id = site.book.open(teller, Route::Key(key), handling, is_ask);
+            let call = Call::new(id, handling, 8);
+            site.tell(Route::Key(key), call, may_wait).await;
+        }
+    }
+}
+
 fn random_handling(severity: Severity, key: usize, random: &mut Random) -> Handling {
     // Actors that ask each other in a cycle could wait forever, so each calls only greater keys.
     let greater = (key + 1 < KEYS).then(|| Route::Key(key + 1 + random.below(KEYS - key - 1)));

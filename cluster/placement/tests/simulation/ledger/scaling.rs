@@ -74,6 +74,24 @@ impl Scaling {
         self.run.close_accounts(machine);
     }
 
+    /// Stops all nodes at the same time, so that the keys get no further host.
+    fn stop_all(&mut self) {
+        let order = [Stop::TreeFirst, Stop::NodeFirst][self.random().below(2)];
+        let machines = self.run.cluster.running();
+        for machine in &machines {
+            self.run.site(*machine).stop_calling();
+        }
+
+        // Any ask that is under way can fail. The rules for tells still apply.
+        let first = self.run.book.first_open_call();
+        self.run.cluster.stop_together(&machines, order);
+        let book = &self.run.book;
+        book.change_from(first, |entry| entry.has_lost_its_node = true);
+        for machine in machines {
+            self.run.close_accounts(machine);
+        }
+    }
+
     /// Waits until all nodes are alive in the views of all others.
     fn until_joined(&mut self) {
         let has_joined = |cluster: &Cluster| {
@@ -227,6 +245,27 @@ fn key_has_one_holder_while_the_cluster_scales_and_fails() {
         let mut violations = scaling.run.book.violations();
         let may_lose = scaling.run.plan.severity == Severity::Fatal;
         violations.extend(scaling.newsroom.violations(may_lose));
+        assert!(violations.is_empty(), "{}", violations.join("\n"));
+    });
+}
+
+#[test]
+fn no_tell_to_a_key_is_lost_when_all_nodes_stop_together() {
+    for_seeds(4, |seed| {
+        // Every third seed has only graceful faults.
+        let mut scaling = Scaling::new(3 * seed);
+        scaling.run.cluster.founds = true;
+        for machine in 0..=seed as usize % 4 {
+            scaling.start(machine);
+        }
+        scaling.check_service();
+        scaling.run.run_below(3 * SECOND);
+        let machine = scaling.random_machine();
+        let telling = keys::tell_backlogs(scaling.run.site(machine), scaling.fork());
+        scaling.run.cluster.on(machine, |_| telling);
+        scaling.stop_all();
+
+        let violations = scaling.run.book.violations();
         assert!(violations.is_empty(), "{}", violations.join("\n"));
     });
 }

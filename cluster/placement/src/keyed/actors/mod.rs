@@ -3,7 +3,9 @@
 //! One rule covers all exits: **an actor starts again if its mailbox has messages, and is removed
 //! otherwise.** The mailbox outlives the exit, so a call that races with a stop is not lost.
 //!
-//! Only the bucket's ingress actor delivers calls. An actor is not removed during a delivery.
+//! An actor is not removed during a [delivery](deliveries).
+
+mod deliveries;
 
 use std::{
     collections::BTreeMap,
@@ -12,17 +14,20 @@ use std::{
     time::Duration,
 };
 
-use tokio::time::{Instant, sleep};
+use tokio::{
+    sync::oneshot::{self, error::TryRecvError},
+    time::{Instant, sleep, timeout},
+};
 use treewarden_base::{backoff, sync::MutexExt, task};
-use treewarden_cluster::internal::{KeyedCall, OpenReplies, shortened};
+use treewarden_cluster::internal::{OpenReplies, shortened};
 use treewarden_runtime::{
-    ActorRef, AddressState, AskError, DeadLetterReason, MessageContext, SpawnError, Tell,
-    TellError,
+    ActorRef, AddressState, DeadLetterReason, ExitReason, SpawnError,
     host::{HostHandle, HostSpec, Life, Observer},
-    plumbing::guest::{self, Travelling},
+    plumbing::guest,
 };
 
-use super::{Settings, predecessors::Predecessors};
+use self::deliveries::Backlog;
+use super::{Settings, predecessors::Predecessors, reports::log_limited};
 
 /// After this many failed starts in a row, the queued messages become dead letters.
 const START_ATTEMPTS_MAX: u32 = 5;
@@ -51,6 +56,7 @@ pub(super) struct Actors<M> {
 
 struct State<M> {
     entries: BTreeMap<Arc<str>, Entry<M>>,
+    backlogs: BTreeMap<Arc<str>, Backlog<M>>,
     /// Whether no actor may start any more.
     is_interrupted: bool,
 }
@@ -64,12 +70,13 @@ struct Entry<M> {
     phase: Phase,
     /// What `guest::current` returns inside the actor.
     identity: usize,
-    /// Each message with an unanswered reply holds a clone.
-    open_replies: Arc<()>,
+    open_replies: Vec<Weak<OpenReplies>>,
     called_at: Instant,
     is_receiving: bool,
-    /// Whether the last delivery found the mailbox full for the whole timeout.
-    is_stalled: bool,
+    /// Present during a start or a cleanup. Dropping it cancels the time limit.
+    timer: Option<oneshot::Sender<()>>,
+    /// Whether that limit has killed the current incarnation.
+    has_timed_out: bool,
     exits: u64,
     failed_starts: u32,
 }
@@ -83,11 +90,11 @@ enum Phase {
     Running,
 }
 
-/// The state of an entry at the start of a delivery.
-struct Receiver<M> {
-    actor: ActorRef<M>,
-    exits: u64,
-    may_wait: bool,
+/// The steps of an actor's life that have a time limit.
+#[derive(Clone, Copy)]
+enum Step {
+    Start,
+    Cleanup,
 }
 
 impl<M: Send + 'static> Actors<M> {
@@ -102,104 +109,33 @@ impl<M: Send + 'static> Actors<M> {
             predecessors: predecessors.clone(),
             state: Mutex::new(State {
                 entries: BTreeMap::new(),
+                backlogs: BTreeMap::new(),
                 is_interrupted: false,
             }),
         })
     }
 
+    /// Returns the number of keys that have an actor, or calls that wait for one.
     pub(super) fn count(&self) -> usize {
-        self.state.locked().entries.len()
+        let state = self.state.locked();
+        let has_no_entry = |key: &&Arc<str>| !state.entries.contains_key(*key);
+        state.entries.len() + state.backlogs.keys().filter(has_no_entry).count()
     }
 
     pub(super) fn contains(&self, key: &str) -> bool {
-        self.state.locked().entries.contains_key(key)
+        let state = self.state.locked();
+        state.entries.contains_key(key) || state.backlogs.contains_key(key)
     }
 
-    // Deliveries.
-
-    /// Puts a call into the mailbox of its key, or counts it as a dead letter.
-    pub(super) async fn deliver(self: &Arc<Self>, call: KeyedCall<M>, travelling: Travelling) {
-        if self.is_self_ask(&call) {
-            return guest::refuse(AskError::SelfAsk, call.message);
-        }
-
-        let mut delivery = Delivery {
-            actors: self,
-            key: call.key,
-            message: Some(call.message),
-            travelling,
-            reason: DeadLetterReason::Stopped,
-        };
-        let mut closed_at = None;
-        while let Some(receiver) = self.receiver(&delivery.key, closed_at, call.replies.as_deref())
-        {
-            delivery.reason = match delivery.tell(&receiver).await {
-                Ok(()) => return,
-                Err(TellError::Full(()) | TellError::TooHeavy(())) => {
-                    DeadLetterReason::DroppedNewest
-                }
-                Err(TellError::Gone(())) => DeadLetterReason::Gone,
-                Err(TellError::Stopped(())) => {
-                    closed_at = Some(receiver.exits);
-                    continue;
-                }
-            };
-            return;
-        }
+    /// Returns whether the calling code runs in the actor of this key.
+    pub(super) fn is_current(&self, key: &str) -> bool {
+        let is_current = |entry: &Entry<M>| entry.identity == guest::current();
+        self.state.locked().entries.get(key).is_some_and(is_current)
     }
 
-    /// Resolves when a full mailbox counts as stalled. The time of a handover does not count.
-    async fn stall_timeout(&self, key: &str) {
-        self.predecessors.wait_for(key).await;
-        sleep(self.settings.stall_timeout).await;
-    }
-
-    fn is_self_ask(&self, call: &KeyedCall<M>) -> bool {
-        let is_asker = |entry: &Entry<M>| entry.identity == call.asker;
-        call.asker != 0
-            && self
-                .state
-                .locked()
-                .entries
-                .get(&call.key)
-                .is_some_and(is_asker)
-    }
-
-    /// Returns the actor of a key for a delivery, and creates it if necessary. `closed_at` is its
-    /// number of exits when this delivery found its mailbox closed.
-    fn receiver(
-        self: &Arc<Self>,
-        key: &Arc<str>,
-        closed_at: Option<u64>,
-        replies: Option<&OpenReplies>,
-    ) -> Option<Receiver<M>> {
-        let mut state = self.state.locked();
-        if state.is_interrupted {
-            return None;
-        }
-
-        if !state.entries.contains_key(key) {
-            let entry = Entry::new(self.new_address(key)?);
-            state.entries.insert(key.clone(), entry);
-        }
-        let entry = state.entries.get_mut(key)?;
-
-        // The actor drains itself. To wait for its exit would hold up the other keys.
-        if entry.is_receiving && closed_at == Some(entry.exits) {
-            let closed = std::mem::replace(entry, Entry::new(self.new_address(key)?));
-            entry.draining = Some(closed.host);
-        }
-
-        entry.is_receiving = true;
-        entry.called_at = Instant::now();
-        if let Some(replies) = replies {
-            replies.get_or_init(|| entry.open_replies.clone());
-        }
-        Some(Receiver {
-            actor: entry.actor.clone(),
-            exits: entry.exits,
-            may_wait: !entry.is_stalled && entry.failed_starts == 0,
-        })
+    pub(super) fn is_any_starting(&self) -> bool {
+        let is_starting = |entry: &Entry<M>| entry.phase == Phase::Starting;
+        self.state.locked().entries.values().any(is_starting)
     }
 
     fn path_of(&self, key: &str) -> Arc<str> {
@@ -217,7 +153,8 @@ impl<M: Send + 'static> Actors<M> {
 
         let address = (self.spawner)(spec, before_start, watcher);
         let log = |error: &SpawnError| {
-            tracing::error!(path = &*self.path_of(key), %error, "failed to create an actor");
+            let path = &*self.path_of(key);
+            log_limited!(self.settings, error, "failed to create an actor", path, %error);
         };
         address.inspect_err(log).ok()
     }
@@ -225,26 +162,21 @@ impl<M: Send + 'static> Actors<M> {
     // Starts and exits.
 
     fn on_life(self: &Arc<Self>, key: &Arc<str>, event: Life) {
-        let path = || self.path_of(key);
-        let has_started = match event {
+        let (has_started, reason) = match event {
             Life::Started { .. } => return self.on_started(key),
-            Life::Exited { reason, .. } => {
-                if !reason.is_orderly() {
-                    tracing::error!(path = &*path(), %reason, "an actor failed; its next message restarts it");
-                }
-                true
-            }
-            Life::StartFailed { reason, .. } => {
-                tracing::error!(path = &*path(), %reason, "an actor failed to start");
-                false
-            }
+            Life::Exited { reason, .. } => (true, reason),
+            Life::StartFailed { reason, .. } => (false, reason),
             Life::Ignored { .. } | Life::Overran { .. } => return,
         };
+        self.log_exit(key, has_started, &reason);
 
         let mut state = self.state.locked();
         let Some(entry) = state.entries.get_mut(key) else {
             return;
         };
+        entry.timer = None;
+        entry.identity = 0;
+        let has_timed_out = std::mem::take(&mut entry.has_timed_out);
         if let Some(drained) = entry.draining.take() {
             drained.retire();
             return state.settle(key);
@@ -255,26 +187,92 @@ impl<M: Send + 'static> Actors<M> {
         entry.exits += 1;
         entry.phase = Phase::Exited;
         if !has_started {
-            self.back_off(key, entry);
+            self.back_off(key, entry, has_timed_out);
         }
         state.settle(key);
     }
 
+    fn log_exit(&self, key: &str, has_started: bool, reason: &ExitReason) {
+        // The cause of a kill by this host has its own line.
+        let state = self.state.locked();
+        let has_timed_out = |entry: &Entry<M>| entry.has_timed_out;
+        let has_killed = state.is_interrupted || state.entries.get(key).is_some_and(has_timed_out);
+        drop(state);
+        if reason.is_orderly() || (has_killed && matches!(reason, ExitReason::Killed)) {
+            return;
+        }
+
+        let path = &*self.path_of(key);
+        if has_started {
+            log_limited!(self.settings, error, "an actor failed", path, %reason);
+        } else {
+            log_limited!(self.settings, error, "an actor failed to start", path, %reason);
+        }
+    }
+
     fn on_started(&self, key: &str) {
         let mut state = self.state.locked();
-        let entry = state.entries.get_mut(key);
-        if let Some(entry) = entry.filter(|entry| entry.draining.is_none()) {
+        let Some(entry) = state.entries.get_mut(key) else {
+            return;
+        };
+        entry.timer = None;
+        if entry.draining.is_none() {
             entry.phase = Phase::Running;
             entry.failed_starts = 0;
         }
     }
 
+    /// Kills the current incarnation of a key unless it finishes this step in time.
+    fn limit(self: Arc<Self>, key: Arc<str>, step: Step) {
+        let (timer, mut cancelled) = oneshot::channel();
+        match self.state.locked().entries.get_mut(&key) {
+            Some(entry) => entry.timer = Some(timer),
+            None => return,
+        }
+        let time = match step {
+            Step::Start => self.settings.start_timeout,
+            Step::Cleanup => self.settings.shutdown_timeout,
+        };
+
+        task::detach(async move {
+            if timeout(time, &mut cancelled).await.is_ok() {
+                return;
+            }
+
+            // The timer is dropped under this lock, so the kill cannot hit a later incarnation.
+            let mut state = self.state.locked();
+            let is_due = cancelled.try_recv() == Err(TryRecvError::Empty);
+            let Some(entry) = state.entries.get_mut(&key).filter(|_| is_due) else {
+                return;
+            };
+            entry.has_timed_out = true;
+            entry.draining.as_ref().unwrap_or(&entry.host).kill();
+            drop(state);
+
+            let path = &*self.path_of(&key);
+            match step {
+                Step::Start => log_limited!(
+                    self.settings,
+                    error,
+                    "an actor did not start within the `start_timeout`, and is killed",
+                    path
+                ),
+                Step::Cleanup => log_limited!(
+                    self.settings,
+                    warn,
+                    "an actor did not stop within the `shutdown_timeout`, and is killed",
+                    path
+                ),
+            }
+        });
+    }
+
     /// Delays the next start. After the last attempt, it discards the messages that wait for it.
-    fn back_off(self: &Arc<Self>, key: &Arc<str>, entry: &mut Entry<M>) {
+    fn back_off(self: &Arc<Self>, key: &Arc<str>, entry: &mut Entry<M>, has_timed_out: bool) {
         entry.failed_starts += 1;
         entry.phase = Phase::Backoff;
         let mut delay = backoff::grown(START_BACKOFF, Duration::MAX, 2.0, entry.failed_starts);
-        if entry.failed_starts == START_ATTEMPTS_MAX {
+        if entry.failed_starts == START_ATTEMPTS_MAX || has_timed_out {
             entry.host.discard_queue(DeadLetterReason::Stopped);
             entry.failed_starts = 1;
             delay = START_BACKOFF;
@@ -298,8 +296,10 @@ impl<M: Send + 'static> Actors<M> {
     /// Stops the actors that have no work, and have had no call for `idle_time`.
     pub(super) fn stop_idle(&self, idle_time: Duration) {
         let now = Instant::now();
-        for entry in self.state.locked().entries.values() {
-            if now.duration_since(entry.called_at) >= idle_time && !entry.has_work() {
+        let state = self.state.locked();
+        for (key, entry) in &state.entries {
+            let is_idle = now.duration_since(entry.called_at) >= idle_time;
+            if is_idle && !entry.has_work(now) && !state.backlogs.contains_key(key) {
                 entry.stop();
             }
         }
@@ -374,10 +374,11 @@ impl<M: Send + 'static> Entry<M> {
             draining: None,
             phase: Phase::Exited,
             identity: 0,
-            open_replies: Arc::default(),
+            open_replies: Vec::new(),
             called_at: Instant::now(),
             is_receiving: false,
-            is_stalled: false,
+            timer: None,
+            has_timed_out: false,
             exits: 0,
             failed_starts: 0,
         }
@@ -387,104 +388,18 @@ impl<M: Send + 'static> Entry<M> {
         self.draining.iter().chain([&self.host])
     }
 
-    fn has_work(&self) -> bool {
+    fn has_work(&self, now: Instant) -> bool {
+        let mut open_replies = self.open_replies.iter().filter_map(Weak::upgrade);
         self.phase != Phase::Running
             || self.is_receiving
             || self.actor.queue_depth() > 0
             || self.actor.is_handling()
-            || Arc::strong_count(&self.open_replies) > 1
+            || open_replies.any(|replies| replies.are_awaited(now))
     }
 
     fn stop(&self) {
         let drains = false;
         self.host.stop(drains);
-    }
-}
-
-/// A call on its way into a mailbox. Dropping it ends the delivery, and makes a message that is
-/// still here a dead letter.
-struct Delivery<'a, M: Send + 'static> {
-    actors: &'a Actors<M>,
-    key: Arc<str>,
-    message: Option<M>,
-    travelling: Travelling,
-    reason: DeadLetterReason,
-}
-
-impl<M: Send + 'static> Delivery<'_, M> {
-    /// Queues the message, or keeps it after an error.
-    async fn tell(&mut self, receiver: &Receiver<M>) -> Result<(), TellError<()>> {
-        let message = self
-            .message
-            .take()
-            .expect("a delivered message is not told again");
-        let context = self.travelling.get().map(MessageContext::once_more);
-        let tell = guest::pass_on(
-            &receiver.actor,
-            message,
-            context,
-            self.travelling.is_request,
-        );
-
-        // The wait holds up the other keys of the bucket, so it is limited, and not repeated for an
-        // actor that has not recovered from the last one.
-        let mut waiting = Waiting {
-            tell: Some(tell),
-            returned: &mut self.message,
-        };
-        let told = match waiting.tell.as_mut().filter(|_| receiver.may_wait) {
-            Some(tell) => tokio::select! {
-                biased;
-                told = tell => Some(told),
-                () = self.actors.stall_timeout(&self.key) => None,
-            },
-            None => None,
-        };
-        match told {
-            Some(told) => {
-                waiting.tell = None;
-                told.map_err(|error| error.map(|message| *waiting.returned = Some(message)))
-            }
-            None => {
-                drop(waiting);
-                self.message
-                    .as_ref()
-                    .map_or(Ok(()), |_| Err(TellError::Full(())))
-            }
-        }
-    }
-}
-
-/// A tell that gives its message back if it is dropped before the mailbox has taken it.
-struct Waiting<'a, M: Send + 'static> {
-    tell: Option<Tell<'a, M>>,
-    returned: &'a mut Option<M>,
-}
-
-impl<M: Send + 'static> Drop for Waiting<'_, M> {
-    fn drop(&mut self) {
-        if let Some(tell) = self.tell.take() {
-            *self.returned = tell.cancel();
-        }
-    }
-}
-
-impl<M: Send + 'static> Drop for Delivery<'_, M> {
-    fn drop(&mut self) {
-        let mut state = self.actors.state.locked();
-        if let Some(entry) = state.entries.get_mut(&self.key) {
-            entry.is_receiving = false;
-            entry.is_stalled = self.message.is_some();
-            state.settle(&self.key);
-        }
-        drop(state);
-
-        if let Some(message) = self.message.take() {
-            let system = self.actors.settings.node.system();
-            let path = || self.actors.path_of(&self.key);
-            let travelling = std::mem::take(&mut self.travelling);
-            guest::discard(system, path, message, travelling, self.reason);
-        }
     }
 }
 
@@ -502,6 +417,7 @@ impl<M: Send + 'static> Watcher<M> {
                     entry.identity = guest::current();
                 }
                 actors.predecessors.wait_for(&self.key).await;
+                actors.limit(self.key.clone(), Step::Start);
             }
             self.key.to_string()
         })
@@ -512,6 +428,12 @@ impl<M: Send + 'static> Observer for Watcher<M> {
     fn on_life(&self, event: Life) {
         if let Some(actors) = self.actors.upgrade() {
             actors.on_life(&self.key, event);
+        }
+    }
+
+    fn on_stopping(&self) {
+        if let Some(actors) = self.actors.upgrade() {
+            actors.limit(self.key.clone(), Step::Cleanup);
         }
     }
 }

@@ -1,0 +1,52 @@
+//! What the singletons and keyed sets of this node tell its callers, so that these do not wait in
+//! vain. Each hint belongs to the name of a singleton or a keyed set, and replaces an earlier one.
+
+use std::sync::{Arc, Mutex};
+
+use treewarden_base::{env::HashMap, sync::MutexExt};
+use treewarden_runtime::plumbing::guest;
+
+use crate::groups::ClusterGroups;
+
+type IsDeserted = Arc<dyn Fn() -> bool + Send + Sync>;
+type IsOwnKey = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+
+/// The functions are called outside of these locks.
+#[derive(Default)]
+pub(crate) struct Hints {
+    is_deserted: Mutex<HashMap<String, IsDeserted>>,
+    is_own_key: Mutex<HashMap<String, IsOwnKey>>,
+}
+
+impl ClusterGroups {
+    /// Makes calls that wait for a holder of `name` fail while `is_deserted` returns `true`.
+    #[doc(hidden)]
+    pub fn hint_desertion(&self, name: &str, is_deserted: IsDeserted) {
+        let hints = &self.directory.hints.is_deserted;
+        hints.locked().insert(name.to_owned(), is_deserted);
+
+        // This wakes the calls that are already waiting.
+        self.directory.touch();
+    }
+
+    /// Sets the function that returns whether the current actor is that of a key of `name`.
+    #[doc(hidden)]
+    pub fn hint_own_key(&self, name: &str, is_own_key: IsOwnKey) {
+        let hints = &self.directory.hints.is_own_key;
+        hints.locked().insert(name.to_owned(), is_own_key);
+    }
+
+    /// Returns whether `name` gets no further holder, or `None` if this node has no hint.
+    pub(super) fn is_deserted(&self, name: &str) -> Option<bool> {
+        let hint = self.directory.hints.is_deserted.locked().get(name).cloned();
+        hint.map(|is_deserted| is_deserted())
+    }
+
+    pub(super) fn is_own_key(&self, name: &str, key: &str) -> bool {
+        if guest::current() == 0 {
+            return false;
+        }
+        let hint = self.directory.hints.is_own_key.locked().get(name).cloned();
+        hint.is_some_and(|is_own_key| is_own_key(key))
+    }
+}

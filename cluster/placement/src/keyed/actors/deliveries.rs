@@ -1,0 +1,310 @@
+//! How a call gets from the ingress actor of its bucket into the mailbox of its key.
+//!
+//! The ingress actor never waits, because that would hold up the other keys. A call that finds the
+//! mailbox full joins the key's [`Backlog`], and a task moves that into the mailbox in order. While
+//! the backlog is long, the host holds the key's [`full_name`], so senders wait for a [`Turn`].
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Weak},
+};
+
+use tokio::time::{Instant, sleep};
+use treewarden_base::{sync::MutexExt, task};
+use treewarden_cluster::{
+    internal::{KeyedCall, OpenReplies, Turn, full_name},
+    remote::RemoteMessage,
+};
+use treewarden_runtime::{
+    ActorRef, AskError, DeadLetterReason, MessageContext, Reply, TellError,
+    plumbing::guest::{self, Travelling},
+};
+
+use super::{Actors, Entry, Phase, log_limited};
+
+/// From this length of a backlog until it is empty, senders wait for their turns.
+const BACKLOG_FULL: usize = 256;
+
+/// Further calls become dead letters. The rest above [`BACKLOG_FULL`] is for asks, and for the tells
+/// that are sent before their node has learned of the backlog.
+const BACKLOG_MAX: usize = 65_536;
+
+/// What waits for the mailbox of one key. It exists while its task runs.
+pub(super) struct Backlog<M> {
+    calls: VecDeque<Call<M>>,
+    /// The number of calls that have left `calls`.
+    taken: usize,
+    /// Each turn is granted when `taken` has reached its number.
+    turns: VecDeque<(usize, Reply<()>)>,
+    /// The holder of the key's full name. That name therefore ends when the bucket moves.
+    ingress: ActorRef<KeyedCall<M>>,
+    has_full_name: bool,
+    is_stalled: bool,
+}
+
+struct Call<M> {
+    message: M,
+    travelling: Travelling,
+    replies: Weak<OpenReplies>,
+}
+
+/// A delivery to the actor of a key, which is not removed until this value is dropped.
+struct Receiver<'a, M: Send + 'static> {
+    actors: &'a Arc<Actors<M>>,
+    key: &'a Arc<str>,
+    actor: ActorRef<M>,
+    exits: u64,
+    is_failing: bool,
+}
+
+impl<M: RemoteMessage> Actors<M> {
+    /// Puts a call into the mailbox or the backlog of its key, or counts it as a dead letter.
+    pub(in crate::keyed) fn deliver(
+        self: &Arc<Self>,
+        call: KeyedCall<M>,
+        travelling: Travelling,
+        ingress: impl FnOnce() -> ActorRef<KeyedCall<M>>,
+    ) {
+        let key = call.key;
+        let mut call = Call {
+            message: call.message,
+            travelling,
+            replies: call.replies,
+        };
+
+        // Only this method creates a backlog, so none can appear in between.
+        let has_backlog = self.state.locked().backlogs.contains_key(&key);
+        if !has_backlog && let Some(receiver) = self.receiver(&key, &call.replies) {
+            let context = call.travelling.get().map(MessageContext::once_more);
+            let is_request = call.travelling.is_request;
+            match guest::try_pass_on(&receiver.actor, call.message, context, is_request) {
+                Ok(()) => return,
+                Err(error) => call.message = error.into_message(),
+            }
+        }
+
+        let mut state = self.state.locked();
+        let backlog = state.backlogs.entry(key.clone()).or_insert_with(|| {
+            task::detach(self.clone().work_off(key.clone()));
+            Backlog::new(ingress())
+        });
+
+        // A tell has been accepted, and is kept even for a stalled key. An ask can still fail.
+        let is_refused = backlog.is_stalled && call.travelling.is_request;
+        if is_refused || backlog.calls.len() >= BACKLOG_MAX {
+            drop(state);
+            return self.discard(&key, call, DeadLetterReason::DroppedNewest);
+        }
+        backlog.calls.push_back(call);
+
+        // The claim is repeated, because the previous host of the key may have won a conflict.
+        if backlog.calls.len().is_multiple_of(BACKLOG_FULL) {
+            self.claim_full_name(&key, backlog);
+        }
+    }
+
+    pub(in crate::keyed) fn queue_turn(&self, Turn { key, granted }: Turn) {
+        let mut state = self.state.locked();
+        match state.backlogs.get_mut(&*key) {
+            Some(backlog) if !backlog.is_stalled && backlog.turns.len() < BACKLOG_MAX => {
+                let number = backlog.taken + backlog.calls.len();
+                backlog.turns.push_back((number, granted));
+            }
+            Some(_) => granted.refuse(AskError::Refused),
+            None => granted.send(()),
+        }
+    }
+
+    fn claim_full_name(&self, key: &str, backlog: &mut Backlog<M>) {
+        if backlog.ingress.is_gone() {
+            return;
+        }
+
+        // If the directory is full, only the limit of the backlog remains, and that is logged.
+        let name = full_name(&self.settings.name, key);
+        let groups = self.settings.node.groups();
+        backlog.has_full_name |= groups.register(&name, &backlog.ingress).is_ok();
+    }
+
+    async fn work_off(self: Arc<Self>, key: Arc<str>) {
+        while let Some(call) = self.next_call(&key) {
+            self.deliver_waiting(&key, call).await;
+        }
+    }
+
+    /// Grants the turns that are due, and takes the next call. Removes a backlog that is empty.
+    fn next_call(&self, key: &str) -> Option<Call<M>> {
+        let mut state = self.state.locked();
+        let backlog = state.backlogs.get_mut(key)?;
+        backlog.is_stalled = false;
+        let due = (backlog.turns).partition_point(|(number, _)| *number <= backlog.taken);
+        for (_, granted) in backlog.turns.drain(..due) {
+            granted.send(());
+        }
+
+        let call = backlog.calls.pop_front();
+        backlog.taken += 1;
+        if call.is_none() && state.backlogs.remove(key)?.has_full_name {
+            let name = full_name(&self.settings.name, key);
+            self.settings.node.groups().unregister(&name);
+        }
+        call
+    }
+
+    async fn deliver_waiting(self: &Arc<Self>, key: &Arc<str>, mut call: Call<M>) {
+        let reason = loop {
+            let Some(receiver) = self.receiver(key, &call.replies) else {
+                break DeadLetterReason::Stopped;
+            };
+            let context = call.travelling.get().map(MessageContext::once_more);
+            let is_request = call.travelling.is_request;
+
+            // Each mailbox load of a failing factory would have its own round of retries.
+            let told = if receiver.is_failing {
+                guest::try_pass_on(&receiver.actor, call.message, context, is_request)
+            } else {
+                let mut tell = guest::pass_on(&receiver.actor, call.message, context, is_request);
+                tokio::select! {
+                    biased;
+                    told = &mut tell => told,
+                    () = self.stall(key) => tell.await,
+                }
+            };
+
+            let Err(error) = told else {
+                return;
+            };
+            let reason = match error {
+                TellError::Stopped(_) if receiver.reopen() => None,
+                TellError::Stopped(_) => Some(DeadLetterReason::Stopped),
+                TellError::Gone(_) => Some(DeadLetterReason::Gone),
+                TellError::Full(_) | TellError::TooHeavy(_) => {
+                    Some(DeadLetterReason::DroppedNewest)
+                }
+            };
+            call.message = error.into_message();
+            if let Some(reason) = reason {
+                break reason;
+            }
+        };
+        self.discard(key, call, reason);
+    }
+
+    /// Marks the key as stalled after the timeout. The time of a handover does not count.
+    async fn stall(&self, key: &str) {
+        self.predecessors.wait_for(key).await;
+        sleep(self.settings.stall_timeout).await;
+
+        if let Some(backlog) = self.state.locked().backlogs.get_mut(key) {
+            backlog.is_stalled = true;
+            self.claim_full_name(key, backlog);
+            for (_, granted) in backlog.turns.drain(..) {
+                granted.refuse(AskError::Refused);
+            }
+        }
+        log_limited!(
+            self.settings,
+            warn,
+            "a full mailbox took no message within the `stall_timeout`; calls are refused until it does",
+            path = &*self.path_of(key)
+        );
+    }
+
+    /// Begins a delivery, and creates the actor if necessary.
+    fn receiver<'a>(
+        self: &'a Arc<Self>,
+        key: &'a Arc<str>,
+        replies: &Weak<OpenReplies>,
+    ) -> Option<Receiver<'a, M>> {
+        let mut state = self.state.locked();
+        if state.is_interrupted {
+            return None;
+        }
+
+        if !state.entries.contains_key(key) {
+            let entry = Entry::new(self.new_address(key)?);
+            state.entries.insert(key.clone(), entry);
+        }
+        let entry = state.entries.get_mut(key)?;
+        entry.is_receiving = true;
+        entry.called_at = Instant::now();
+        if replies.strong_count() > 0 {
+            // Removing the answered ones only before the list would grow keeps the cost constant.
+            if entry.open_replies.len() == entry.open_replies.capacity() {
+                entry.open_replies.retain(|open| open.strong_count() > 0);
+                entry.open_replies.reserve(entry.open_replies.len());
+            }
+            entry.open_replies.push(replies.clone());
+        }
+        Some(Receiver {
+            actors: self,
+            key,
+            actor: entry.actor.clone(),
+            exits: entry.exits,
+            is_failing: entry.failed_starts > 0,
+        })
+    }
+
+    fn discard(&self, key: &str, call: Call<M>, reason: DeadLetterReason) {
+        let path = || self.path_of(key);
+        if reason == DeadLetterReason::DroppedNewest && !call.travelling.is_request {
+            log_limited!(
+                self.settings,
+                warn,
+                "a tell became a dead letter, because its key has no capacity",
+                path = &*path()
+            );
+        }
+        let system = self.settings.node.system();
+        guest::discard(system, path, call.message, call.travelling, reason);
+    }
+}
+
+impl<M> Backlog<M> {
+    fn new(ingress: ActorRef<KeyedCall<M>>) -> Self {
+        Self {
+            calls: VecDeque::new(),
+            taken: 0,
+            turns: VecDeque::new(),
+            ingress,
+            has_full_name: false,
+            is_stalled: false,
+        }
+    }
+}
+
+impl<M: Send + 'static> Receiver<'_, M> {
+    /// Replaces a mailbox that was found closed, and returns whether another attempt can succeed.
+    fn reopen(&self) -> bool {
+        let mut state = self.actors.state.locked();
+        let Some(entry) = state.entries.get_mut(self.key) else {
+            return false;
+        };
+
+        // An exit since the start of this delivery has reopened the mailbox.
+        if entry.exits != self.exits {
+            return true;
+        }
+
+        // The actor drains itself, so its successor needs another address.
+        let is_alive = matches!(entry.phase, Phase::Starting | Phase::Running);
+        let address = is_alive.then(|| self.actors.new_address(self.key));
+        let Some((actor, host)) = address.flatten() else {
+            return false;
+        };
+        entry.actor = actor;
+        entry.draining = Some(std::mem::replace(&mut entry.host, host));
+        entry.phase = Phase::Exited;
+        true
+    }
+}
+
+impl<M: Send + 'static> Drop for Receiver<'_, M> {
+    fn drop(&mut self) {
+        let mut state = self.actors.state.locked();
+        if let Some(entry) = state.entries.get_mut(self.key) {
+            entry.is_receiving = false;
+            state.settle(self.key);
+        }
+    }
+}

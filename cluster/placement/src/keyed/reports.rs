@@ -1,0 +1,124 @@
+//! What a host tells operators: its health check, and the limit of its log.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use tokio::time::sleep;
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::internal::{BUCKETS, bucket_name};
+use treewarden_runtime::HealthProblem;
+
+use super::Settings;
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A bucket is reported after this many checks in a row, which outlast a move and a usual failover.
+const CHECKS_TOLERATED: u32 = 5;
+
+/// Each kind of event gets this many lines in this many checks.
+const LINES_MAX: u64 = 3;
+const CHECKS_PER_SUMMARY: u64 = 10;
+
+const REASON: &str = "buckets of keys have no reachable host";
+
+/// Limits the lines for each kind of event, because one cause can affect all keys at once.
+#[derive(Default)]
+pub(super) struct LogLimit(Mutex<BTreeMap<&'static str, u64>>);
+
+impl LogLimit {
+    /// Counts an event, and returns whether it may be logged.
+    pub(super) fn admits(&self, event: &'static str) -> bool {
+        let mut counts = self.0.locked();
+        let count = counts.entry(event).or_default();
+        *count += 1;
+        *count <= LINES_MAX
+    }
+
+    /// Logs how many lines were omitted, and begins the next period.
+    pub(super) fn summarize(&self, keyed: &str) {
+        let counts = std::mem::take(&mut *self.0.locked());
+        for (event, count) in counts.into_iter().filter(|(_, count)| *count > LINES_MAX) {
+            let omitted = count - LINES_MAX;
+            tracing::warn!(keyed, omitted, "further lines were omitted: {event}");
+        }
+    }
+}
+
+/// Logs an event within the [`LogLimit`] of these settings.
+macro_rules! log_limited {
+    ($settings:expr, $level:ident, $event:literal, $($fields:tt)+) => {
+        if $settings.log.admits($event) {
+            tracing::$level!($($fields)+, $event);
+        }
+    };
+}
+pub(super) use log_limited;
+
+/// Maintains the health check, and summarizes the log. Never returns.
+pub(super) async fn run(settings: &Settings) {
+    let keyed = &*settings.name;
+    let reported = Arc::new(Mutex::new(None::<String>));
+    let weak = Arc::downgrade(&reported);
+    let component = format!("keyed/{keyed}");
+    settings.node.system().health().add(move || {
+        let cause = weak.upgrade()?.locked().clone();
+        let problem = |cause| HealthProblem::degraded(&component, REASON).with_detail(cause);
+        Some(Vec::from_iter(cause.map(problem)))
+    });
+
+    let mut failed_checks = [0; BUCKETS];
+    for check in 1_u64.. {
+        sleep(CHECK_INTERVAL).await;
+        let cause = check_buckets(settings, &mut failed_checks);
+        let before = std::mem::replace(&mut *reported.locked(), cause.clone());
+        if let (None, Some(cause)) = (before, cause) {
+            tracing::warn!(keyed, cause, "{REASON}");
+        }
+        if check.is_multiple_of(CHECKS_PER_SUMMARY) {
+            settings.log.summarize(keyed);
+        }
+    }
+}
+
+/// Describes the buckets that have lacked a reachable host for too long, if there are any.
+fn check_buckets(settings: &Settings, failed_checks: &mut [u32; BUCKETS]) -> Option<String> {
+    let groups = settings.node.groups();
+    let (mut vacant, mut unreachable) = (0, 0);
+    let mut hosts = BTreeSet::new();
+    for (number, failed) in failed_checks.iter_mut().enumerate() {
+        let holder = groups.whereis(&bucket_name(&settings.name, number));
+        let is_served = holder.as_ref().is_some_and(|holder| holder.is_reachable);
+        *failed = if is_served {
+            0
+        } else {
+            failed.saturating_add(1)
+        };
+        match holder {
+            _ if *failed <= CHECKS_TOLERATED => {}
+            Some(holder) => {
+                unreachable += 1;
+                hosts.insert(holder.address.node.name.to_string());
+            }
+            None => vacant += 1,
+        }
+    }
+
+    let mut causes = Vec::new();
+    if unreachable > 0 {
+        let hosts = Vec::from_iter(hosts).join(" and ");
+        causes.push(format!(
+            "{unreachable} of {BUCKETS} are on {hosts}, and move when that unreachable host is \
+             declared down; with two nodes, that needs `of_two` or an operator"
+        ));
+    }
+    if vacant > 0 {
+        causes.push(format!(
+            "{vacant} of {BUCKETS} are not assigned; that needs a coordinator, and a host that has \
+             the role and contact with a majority"
+        ));
+    }
+    (!causes.is_empty()).then(|| causes.join("; "))
+}

@@ -1,0 +1,88 @@
+//! Keys whose mailboxes are full.
+
+use tokio::time::Instant;
+use treewarden_cluster::groups::ClusterTellError;
+use treewarden_cluster::remote::RemoteTellError;
+use treewarden_runtime::{AskError, Mailbox};
+
+use super::*;
+
+#[test]
+fn busy_key_slows_its_senders_and_no_other_key() {
+    // This is more than the window of a link.
+    const TELLS: u32 = 6000;
+    const STEP: Duration = Duration::from_millis(4);
+
+    // The sender is on the host, or on another node.
+    for sender in [0, 1] {
+        let mut game = Game::new(2);
+        game.configure = |keyed| keyed.mailbox(Mailbox::bounded(4));
+        game.cluster.start(1, Kind::Plain);
+        game.start(0);
+        game.until_balanced(1);
+
+        let room = game.rooms(sender).of("busy");
+        let mut telling = game.cluster.spawn(sender, async move {
+            for number in 0..TELLS {
+                room.tell(Msg::Work(STEP, number)).await.unwrap();
+            }
+        });
+        game.cluster.run_for(SECOND / 2);
+        let began = game.cluster.now;
+        game.locate_all(sender, NEIGHBORS);
+        assert!(game.cluster.now - began < SECOND / 2);
+        assert!(telling.try_recv().is_err(), "the sender must wait");
+
+        game.cluster.join(telling);
+        game.on(sender, async |rooms| {
+            rooms.of("busy").ask(Msg::Locate).await.unwrap();
+        });
+        assert_eq!(game.notes("busy"), Vec::from_iter(0..TELLS));
+    }
+}
+
+#[test]
+fn busy_key_does_not_wait_for_itself() {
+    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(4)));
+    game.on(0, async |rooms| {
+        let started = Instant::now();
+        let room = rooms.of("a");
+        room.tell(Msg::Sleep(SECOND)).await.unwrap();
+        for number in 0..3000 {
+            room.tell(Msg::Pass(room.clone(), number)).await.unwrap();
+        }
+        assert!(started.elapsed() < 2 * SECOND);
+    });
+    game.cluster.run_for(SECOND);
+    assert_eq!(game.notes("a"), Vec::from_iter(0..3000));
+}
+
+#[test]
+fn hung_actor_refuses_calls_and_delays_no_other_key() {
+    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(4)).stall_timeout(SECOND));
+    game.on(0, async |rooms| {
+        let started = Instant::now();
+        let hung = rooms.of("hung");
+        hung.tell(Msg::Sleep(10 * SECOND)).await.unwrap();
+        for number in 0..10 {
+            hung.tell(Msg::Note(number)).await.unwrap();
+        }
+        let others = locate_all(rooms.clone(), NEIGHBORS).await;
+        assert!(others.iter().all(Result::is_ok));
+        assert!(started.elapsed() < SECOND / 10);
+
+        sleep(2 * SECOND).await;
+        assert_eq!(hung.ask(Msg::Locate).await, Err(AskError::Refused.into()));
+        for told in [hung.tell(Msg::Note(99)).await, hung.try_tell(Msg::Note(99))] {
+            let Err(ClusterTellError::Remote(RemoteTellError::Full(Msg::Note(99)))) = told else {
+                panic!("the tell was not returned");
+            };
+        }
+
+        sleep(10 * SECOND).await;
+        hung.tell(Msg::Note(10)).await.unwrap();
+        assert_eq!(hung.ask(Msg::Locate).await, Ok(0));
+    });
+    assert_eq!(game.notes("hung"), Vec::from_iter(0..=10));
+    assert_eq!(game.dead_letters(0), 1);
+}

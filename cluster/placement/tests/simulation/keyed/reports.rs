@@ -1,0 +1,166 @@
+//! What a host writes to the log and to the health checks.
+
+use std::fmt::{self, Write};
+
+use tracing::dispatcher::{self, DefaultGuard, Dispatch};
+use tracing::subscriber::NoSubscriber;
+use tracing::{Event, Level, Metadata, Subscriber, field::Field, span};
+use treewarden_runtime::{HealthProblem, Mailbox};
+
+use super::*;
+use crate::simulation::cluster::Stop;
+
+/// Collects the warnings and errors of this thread, which runs all simulated processes.
+struct Warnings {
+    lines: Arc<Mutex<Vec<String>>>,
+    _default: DefaultGuard,
+    /// With only one dispatcher, a thread without it would disable a call site for all threads.
+    _second: Dispatch,
+}
+
+impl Warnings {
+    fn collect() -> Self {
+        let lines = Arc::<Mutex<Vec<String>>>::default();
+        Self {
+            _second: Dispatch::new(NoSubscriber::new()),
+            _default: dispatcher::set_default(&Dispatch::new(Collector(lines.clone()))),
+            lines,
+        }
+    }
+
+    fn with(&self, text: &str) -> Vec<String> {
+        let mut lines = self.lines.locked().clone();
+        lines.retain(|line| line.contains(text));
+        lines
+    }
+}
+
+struct Collector(Arc<Mutex<Vec<String>>>);
+
+impl Subscriber for Collector {
+    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
+        metadata.is_event() && *metadata.level() <= Level::WARN
+    }
+
+    fn event(&self, event: &Event<'_>) {
+        let mut line = event.metadata().level().to_string();
+        event.record(&mut |field: &Field, value: &dyn fmt::Debug| {
+            write!(line, " {field}={value:?}").unwrap();
+        });
+        self.0.locked().push(line);
+    }
+
+    fn new_span(&self, _: &span::Attributes<'_>) -> span::Id {
+        span::Id::from_u64(1)
+    }
+
+    fn record(&self, _: &span::Id, _: &span::Record<'_>) {}
+    fn record_follows_from(&self, _: &span::Id, _: &span::Id) {}
+    fn enter(&self, _: &span::Id) {}
+    fn exit(&self, _: &span::Id) {}
+}
+
+impl Game {
+    fn health(&self, machine: usize) -> Vec<HealthProblem> {
+        let read = |program: &Program| program.node.system().health().read();
+        self.cluster.inspect(machine, read)
+    }
+}
+
+#[test]
+fn failures_of_many_keys_are_counted_in_few_lines() {
+    let warnings = Warnings::collect();
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        for key in 0..200 {
+            let room = rooms.of(format!("{BROKEN}{key}"));
+            room.tell(Msg::Note(0)).await.unwrap();
+        }
+    });
+    game.cluster.run_for(11 * SECOND);
+
+    let lines = warnings.with("failed to start");
+    assert_eq!(lines.len(), 4);
+    assert!(lines[0].contains("this key never starts"), "{lines:?}");
+    assert!(lines[3].contains("omitted=997"), "{lines:?}");
+}
+
+#[test]
+fn stalled_and_hung_keys_are_logged() {
+    let warnings = Warnings::collect();
+    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(1)));
+    game.log.locked().cleanup = 600 * SECOND;
+    game.on(0, async |rooms| {
+        rooms.of(UNBORN).tell(Msg::Note(0)).await.unwrap();
+        rooms.of("stops").tell(Msg::Stop).await.unwrap();
+        for _ in 0..3 {
+            let hung = rooms.of("hung");
+            hung.tell(Msg::Sleep(600 * SECOND)).await.unwrap();
+        }
+    });
+    game.cluster.run_for(11 * SECOND);
+
+    for (key, text) in [
+        (UNBORN, "start_timeout"),
+        ("stops", "shutdown_timeout"),
+        ("hung", "stall_timeout"),
+    ] {
+        let lines = warnings.with(text);
+        let path = format!("/room/{key}");
+        assert!(lines.len() == 1 && lines[0].contains(&path), "{lines:?}");
+    }
+}
+
+#[test]
+fn kill_by_the_host_is_no_failure() {
+    let warnings = Warnings::collect();
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        rooms.of(UNBORN).tell(Msg::Note(0)).await.unwrap();
+        rooms.of("a").tell(Msg::Sleep(600 * SECOND)).await.unwrap();
+    });
+    game.cluster.stop(0, Stop::TreeFirst);
+
+    assert!(!warnings.with("killed").is_empty());
+    for untrue in ["an actor failed", "go to the next holder"] {
+        assert_eq!(warnings.with(untrue), [""; 0]);
+    }
+}
+
+#[test]
+fn health_reports_buckets_without_a_reachable_host() {
+    let mut game = Game::new(2);
+    (0..2).for_each(|machine| game.start(machine));
+    game.until_balanced(2);
+    game.cluster.run_for(6 * SECOND);
+    assert!(game.health(0).is_empty());
+
+    game.cluster.kill(1);
+    game.cluster.run_for(20 * SECOND);
+    let health = game.health(0);
+    let problem = health.iter().find(|it| it.component == "keyed/room");
+    let problem = problem.expect("the buckets are reported");
+    let detail = problem.detail.as_deref().unwrap();
+    assert!(!problem.blocks_readiness);
+    assert!(detail.starts_with("64 of 128 are on n1,"), "{detail}");
+
+    game.start(1);
+    game.until_balanced(2);
+    game.cluster.run_for(2 * SECOND);
+    assert!(game.health(0).iter().all(|it| it.component != "keyed/room"));
+}
+
+#[test]
+fn node_that_has_not_joined_shows_no_internal_name() {
+    let warnings = Warnings::collect();
+    let mut game = Game::new(2);
+    game.start(0);
+    game.cluster.run_for(20 * SECOND);
+
+    let health = format!("{:?}", game.health(0));
+    assert!(
+        health.contains("singleton/room") && !health.contains('~'),
+        "{health}"
+    );
+    assert_eq!(warnings.with("~"), [""; 0]);
+}
