@@ -6,8 +6,9 @@ use serde::{Deserialize, Serialize};
 use tracing::Level;
 use treewarden_cluster::{
     membership::{BootUid, NodeId, NodeName},
-    remote::{LinkCount, RemoteMessage},
+    remote::{LinkCount, RemoteAskError, RemoteMessage},
 };
+use treewarden_runtime::Reply;
 use treewarden_test_node as test_node;
 use treewarden_test_support::until;
 use treewarden_testkit::LogCapture;
@@ -17,6 +18,14 @@ struct Note;
 
 impl RemoteMessage for Note {
     const NAME: &'static str = "test/note";
+    const VERSION: u32 = 1;
+}
+
+#[derive(Serialize, Deserialize)]
+struct Question(Reply<()>);
+
+impl RemoteMessage for Question {
+    const NAME: &'static str = "test/question";
     const VERSION: u32 = 1;
 }
 
@@ -54,4 +63,27 @@ async fn update_of_names_for_a_node_that_is_leaving_is_no_warning() {
     until("a message was not sent", || unsent() > before).await;
     let warned = format!("{log:?}");
     assert!(!warned.contains("there is no link"), "{warned}");
+}
+
+#[tokio::test]
+async fn only_a_lost_tell_to_a_node_that_is_leaving_is_a_warning() {
+    let log = LogCapture::start(Level::WARN);
+    let has_warned = || format!("{log:?}").contains("there is no link");
+    let a = test_node::start("a", &[]).await;
+    let b = test_node::start("b", &[&a]).await;
+    until("both have a link", || a.links().status(&b.id()).is_open).await;
+
+    // The first ask opens the link of the application's messages.
+    let there = a.remote(&b.id(), "r");
+    let error = there.ask(Question).await.unwrap_err();
+    assert!(matches!(error, RemoteAskError::NotOpened(_)), "{error}");
+    b.links().shutdown().await;
+    until("the link has ended", || !a.links().status(&b.id()).is_open).await;
+
+    let error = there.ask(Question).await.unwrap_err();
+    assert!(error.is_safe_to_retry(), "{error}");
+    assert!(!has_warned(), "{log:?}");
+
+    a.remote(&b.id(), "r").try_tell(Note).unwrap();
+    until("the tell is reported", has_warned).await;
 }

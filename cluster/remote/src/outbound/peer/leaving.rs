@@ -148,17 +148,22 @@ impl State {
         }
     }
 
-    /// Returns whether the other node has announced its end, and the link has only messages of
-    /// Treewarden's own protocols. Those are sent until the leave is known, and nothing depends on
-    /// them any longer.
-    pub(super) fn is_loss_expected(&self) -> bool {
-        let is_ending = self.read_at_shutdown.is_some() || self.leaves > 0;
+    /// Returns whether the other node has announced its end.
+    pub(super) fn is_peer_ending(&self) -> bool {
+        self.read_at_shutdown.is_some() || self.leaves > 0
+    }
+
+    /// Returns whether the link may have tells of the application, whose senders would not learn of
+    /// a loss. An ask fails, and Treewarden's own protocols need no message to a node that ends.
+    pub(super) fn may_lose_tells(&self) -> bool {
         let mut open = self
             .slot_of_number
             .values()
             .filter_map(|slot| self.channels.get(*slot));
-        is_ending
-            && open.all(|channel| !channel.key.is_endpoint && !channel.key.is_of_application())
+        open.any(|channel| {
+            let has_user_data = channel.key.is_endpoint || channel.key.is_of_application();
+            has_user_data && channel.uncredited_tells() > 0
+        })
     }
 
     /// If the other node has shut down, fails the messages that it has not read as never sent.
@@ -194,6 +199,10 @@ impl Channel {
         if self.number.is_none() || !self.key.is_of_application() {
             return 0;
         }
+        self.uncredited_tells()
+    }
+
+    fn uncredited_tells(&self) -> u64 {
         let tells = self.sent - self.asked;
         tells.min(self.sent.saturating_sub(self.credit.returned()))
     }

@@ -362,8 +362,9 @@ impl Peer {
         let mut state = self.locked();
         if let Phase::Ended(_) = state.phase {
             let messages = state.queue.end();
+            let is_expected = !state.has_ended_with_tells;
             drop(state);
-            self.note_unsent(messages, why, false);
+            self.note_unsent(messages, why, is_expected);
             return;
         }
         state.failures = match state.phase {
@@ -375,7 +376,7 @@ impl Peer {
         state.phase = Phase::Idle;
         state.is_broken = true;
         self.counters.note_link_change();
-        let is_expected = state.is_loss_expected();
+        let is_expected = state.is_peer_ending() && !state.may_lose_tells();
         let messages = state.queue.end();
         state.queue = Queue::default();
         let monitors = state.clear(Unsent::Disconnected, &mut aftermath);
@@ -415,7 +416,8 @@ impl Peer {
         } else {
             0
         };
-        let is_expected = state.is_loss_expected();
+        state.has_ended_with_tells = state.may_lose_tells();
+        let is_expected = !state.has_ended_with_tells;
         let monitors = state.clear(cause, &mut aftermath);
         let why = match cause {
             Unsent::NodeDown => LinkError::NodeDown,

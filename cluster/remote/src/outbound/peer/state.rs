@@ -75,6 +75,8 @@ pub(super) struct State {
     pub(super) read_at_shutdown: Option<u64>,
     /// The `messages` of that announcement, until the link has ended.
     pub(super) messages_at_shutdown: u32,
+    /// Whether the link may have had tells of the application when the peer ended.
+    pub(super) has_ended_with_tells: bool,
 }
 
 pub(super) enum Phase {
@@ -165,6 +167,7 @@ impl State {
             leaves: 0,
             read_at_shutdown: None,
             messages_at_shutdown: 0,
+            has_ended_with_tells: false,
         }
     }
 
