@@ -67,7 +67,7 @@ impl Solitude {
         } else if refused(|stats| stats.refusals.malformed + stats.membership.packets_refused) > 0 {
             "incoming datagrams are not understood: they have another version, only one end encrypts them, or they come from another program"
         } else if refused(|stats| stats.refusals.unproven + stats.refusals.replayed) > 0 {
-            "datagrams arrive, but the responses to them do not: a device on the path rewrites addresses or drops UDP"
+            "datagrams arrive, but the responses to them do not: this node can read the others, but they do not accept its first key or secret (give all nodes a new one as their second before any uses it as its first), or a device on the path rewrites addresses or drops UDP"
         } else if !self.has_seeds {
             return None;
         } else if refused(|stats| stats.seeds_failed) > 0 {
@@ -107,6 +107,14 @@ mod tests {
         assert_eq!(solitude.look(PATIENCE * 11, stats), None, "it did not look");
         solitude.end();
         assert_eq!(solitude.look(PATIENCE * 20, stats), None, "not alone");
+    }
+
+    #[test]
+    fn node_that_only_reads_the_others_names_its_first_key() {
+        let mut stats = AgentStats::default();
+        stats.refusals.unproven = 1;
+        let reason = Solitude::new(PATIENCE, true).look(PATIENCE, stats).unwrap();
+        assert!(reason.contains("its first key or secret"), "{reason}");
     }
 
     #[test]
