@@ -18,7 +18,7 @@ use treewarden_cluster::{
 use treewarden_runtime::{Actor, AddressState, Failure, Init};
 use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext};
 
-use super::{Deposed, tree_child};
+use super::{Deposed, OnExit, tree_child};
 
 /// How long a handover waits for the accepted calls.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -35,7 +35,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// [`cluster::singleton`](treewarden_cluster::singleton) describes the election and its guarantees.
 ///
 /// The actor's state does not move: each holder builds a new actor. An actor that fails, also at its
-/// start, is restarted with a backoff from 100 ms to 10 s, and never stops the enclosing tree.
+/// start, is restarted with a backoff from 100 ms to 10 s, and never stops the enclosing tree. If its
+/// first start on a holder fails, that node is no candidate during the backoff, so the next one tries.
 ///
 /// The actor gets its name after it has started. In `started`, its own tell to that name is queued,
 /// and its own ask fails at once.
@@ -168,20 +169,27 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
 
         let supervisor = never_giving_up(&name);
 
-        let candidate = tree_child(name.clone(), node.clone(), options, move |term, deposed| {
-            let tree = never_giving_up(&name).child(actor(term));
-            let holder = NameHolder {
-                node: node.clone(),
-                name: name.clone(),
-                deposed,
-            };
-            let holder = Child::task("name", move |cx| holder.clone().run::<M>(cx));
+        // The tree exits only if the actor's first start in a term fails. The cause may be this node.
+        let on_exit = OnExit::Resign;
+        let candidate = tree_child(
+            name.clone(),
+            node.clone(),
+            options,
+            on_exit,
+            move |term, deposed| {
+                let tree = never_giving_up(&name).child(actor(term));
+                let holder = NameHolder {
+                    node: node.clone(),
+                    name: name.clone(),
+                    deposed,
+                };
+                let holder = Child::task("name", move |cx| holder.clone().run::<M>(cx));
 
-            // The task limits its own wait.
-            tree.child(holder.shutdown(Shutdown::Infinity))
-        });
+                // The task limits its own wait.
+                tree.child(holder.shutdown(Shutdown::Infinity))
+            },
+        );
 
-        // The candidate fails if the actor's first start in a term fails.
         supervisor.child(candidate.backoff(backoff())).into()
     }
 }

@@ -60,9 +60,13 @@ pub fn child(
     config: impl Into<SingletonOptions>,
     make: impl Fn(Term) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
-    tree_child(name.into(), node, config.into(), move |term, _deposed| {
-        make(term)
-    })
+    tree_child(
+        name.into(),
+        node,
+        config.into(),
+        OnExit::Keep,
+        move |term, _deposed| make(term),
+    )
 }
 
 /// Set when a holder must stop at once, because it has lost its majority or its lease. The next
@@ -70,10 +74,20 @@ pub fn child(
 #[derive(Clone, Default)]
 struct Deposed(Arc<AtomicBool>);
 
+/// What a holder does with the singleton when its tree exits on its own.
+#[derive(Clone, Copy, PartialEq)]
+enum OnExit {
+    /// It keeps the singleton if the child is restarted within the margin.
+    Keep,
+    /// It lets the next candidate start at once.
+    Resign,
+}
+
 fn tree_child(
     name: Arc<str>,
     node: Arc<Node>,
     config: SingletonOptions,
+    on_exit: OnExit,
     make: impl Fn(Term, Deposed) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
     let make = Arc::new(make);
@@ -86,6 +100,7 @@ fn tree_child(
             election,
             succession,
             node.groups(),
+            on_exit,
             make.clone(),
             last_tree.clone(),
         )
@@ -167,6 +182,7 @@ async fn serve(
     mut election: SingletonElection,
     succession: Succession,
     groups: ClusterGroups,
+    on_exit: OnExit,
     make: Arc<impl Fn(Term, Deposed) -> Supervisor>,
     last_tree: LastTree,
 ) -> Result<(), Failure> {
@@ -229,10 +245,11 @@ async fn serve(
                 }
             },
             reason = tree.ended() => {
-                // The election is dropped without `resign`, so the singleton stays on this node if
-                // the child is restarted within the margin.
                 tree.0 = None;
                 election.stopped();
+                if on_exit == OnExit::Resign {
+                    election.resign();
+                }
                 return Err(Failure::msg(format!("the tree of the singleton ended: {reason}")));
             }
             () = cx.cancelled() => break,

@@ -251,6 +251,37 @@ fn failing_factory_stops_no_node_and_is_retried_until_it_succeeds() {
     assert_eq!(service.ask(1), 0, "its sibling has not moved");
 }
 
+#[test]
+fn singleton_that_cannot_start_on_the_oldest_node_moves_soon() {
+    let mut service = Service::new(0, Duration::ZERO);
+    for machine in [0, 1] {
+        let recorder = Recorder {
+            machine,
+            ..service.recorder.clone()
+        };
+        let factory = move |_term| {
+            let recorder = (machine != 0).then(|| recorder.clone());
+            std::future::ready(recorder.ok_or(Failure::msg("no database")))
+        };
+        service.cluster.on(machine, async move |program| {
+            let singleton = Singleton::new("loader", &program.node, factory);
+            program.tree.start_child(singleton).await.unwrap();
+        });
+    }
+
+    let began = service.cluster.now;
+    let groups = service.cluster.program(1).node.groups();
+    let is_held = |_: &Cluster| groups.whereis("loader").is_some();
+    service.cluster.run_until("the next node holds it", is_held);
+    let time = service.cluster.now - began;
+    assert!(time < 5 * SECOND, "{time:?}");
+
+    // The oldest node keeps trying, which does not disturb the holder.
+    let holder = groups.whereis("loader");
+    service.cluster.run_for(20 * SECOND);
+    assert_eq!(groups.whereis("loader"), holder);
+}
+
 /// Handles the number 0 slowly, and then tells the number 1 to its own name.
 #[derive(Clone)]
 struct SelfCaller {
