@@ -174,6 +174,9 @@ impl HealthChecks {
     }
 
     /// Runs all checks and returns whether none of their problems blocks readiness.
+    ///
+    /// This is only one input of `/readyz`, which also fails while the node is starting, cordoned,
+    /// retiring or shutting down, or has a stopped core child.
     pub fn is_ready(&self) -> bool {
         !self.read().iter().any(|problem| problem.blocks_readiness)
     }
