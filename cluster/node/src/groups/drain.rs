@@ -286,21 +286,22 @@ async fn flush_in_time(
     names: Option<Vec<String>>,
     is_busy: impl Fn() -> bool,
 ) {
-    let given_up = async {
-        sleep(CONFIRMATION_TIMEOUT).await;
-        while is_busy() {
-            sleep(CHECK_INTERVAL).await;
-        }
-    };
-
     tokio::select! {
         biased;
         () = flush(directory, names.clone(), Awaiting::Arrival) => {}
-        () = given_up => tracing::warn!(
+        () = until_overdue(is_busy) => tracing::warn!(
             ?names,
             "a stop continues although another node has not confirmed its messages within \
              {CONFIRMATION_TIMEOUT:?}; those that arrive later are refused"
         ),
+    }
+}
+
+/// Waits for [`CONFIRMATION_TIMEOUT`], and then while `is_busy`.
+pub(crate) async fn until_overdue(is_busy: impl Fn() -> bool) {
+    sleep(CONFIRMATION_TIMEOUT).await;
+    while is_busy() {
+        sleep(CHECK_INTERVAL).await;
     }
 }
 
@@ -371,6 +372,17 @@ impl Drop for Leaving {
 }
 
 impl ClusterGroups {
+    /// Announces a local actor as stopped although it runs, or withdraws that announcement.
+    pub(crate) fn set_stopped<M: RemoteMessage>(&self, actor: &ActorRef<M>, is_stopped: bool) {
+        self.directory.set_stopped(&target_of(actor), is_stopped);
+    }
+
+    /// Waits until the tells that any node has accepted for a member of a group are in its mailbox.
+    pub(crate) async fn flush_tells<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
+        let names = vec![target_of(actor)];
+        flush(&self.directory, Some(names), Awaiting::Arrival).await;
+    }
+
     /// Waits until the calls that any node has accepted for a local actor are in its mailbox, and
     /// their asks have ended. Withdraw its name first, and limit the time.
     #[doc(hidden)]

@@ -22,7 +22,7 @@ use super::{
     reference::ClusterRef,
     replica::Replica,
     subscription::{Changes, Subscribers},
-    watch::Watches,
+    watch::{Subject, Watches},
 };
 use crate::membership::NodeId;
 use crate::remote::{LinkCounters, LinksShared, RemoteMessage};
@@ -548,9 +548,29 @@ impl ClusterGroups {
     }
 
     /// Returns whether the actor's node has announced that the actor is draining or stopped.
-    pub(super) fn is_stopped(&self, Address { node, target }: &Address) -> bool {
+    pub(crate) fn is_stopped(&self, Address { node, target }: &Address) -> bool {
         let replica = &self.directory.locked().replica;
         replica.is_in_group(STOPPED, node, target) || replica.is_in_group(STOPPED, node, WHOLE_NODE)
+    }
+
+    pub(crate) fn is_member(&self, group: &str, Address { node, target }: &Address) -> bool {
+        let replica = &self.directory.locked().replica;
+        replica.is_in_group(group, node, target)
+    }
+
+    /// Waits until a node with a member of this group is not reachable, or this node has stopped.
+    pub(crate) async fn until_unreachable(&self, group: &str, node: &NodeId) {
+        let directory = &self.directory;
+        let mut watch = directory.watches.watch(Subject::Group(group.to_owned()));
+        let is_reachable = || directory.locked().replica.is_reachable(node);
+        while is_reachable() && watch.changed().await.is_some() {}
+    }
+
+    /// Runs a task on the runtime of this node, unless the node is gone.
+    pub(crate) fn detach(&self, task: impl Future<Output = ()> + Send + 'static) {
+        if let Some(links) = self.directory.links() {
+            task::detach_on(links.runtime(), task);
+        }
     }
 
     /// Returns the counter of this node's asks by name to the local actor `target`.

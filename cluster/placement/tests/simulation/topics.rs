@@ -1,5 +1,6 @@
 //! Topics across nodes.
 
+use std::future::ready;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -10,13 +11,16 @@ use treewarden_cluster::topic::{ClusterPublished, TopicError};
 use treewarden_runtime::{
     Actor, Context, Failure, Mailbox, SlowSubscriber, SpawnOptions, Subscription,
 };
+use treewarden_supervisor::Child;
 
-use super::cluster::{Cluster, Kind, SECOND};
+use super::cluster::{Cluster, Kind, SECOND, Stop};
+use super::process::now;
 
 const NEWS: &str = "news";
 
 type Received = Arc<Mutex<Vec<String>>>;
 
+#[derive(Clone)]
 struct Reader {
     delay: Duration,
     received: Received,
@@ -61,6 +65,51 @@ fn subscribe(
         let topic = program.node.topic(NEWS).unwrap();
         (received, topic.subscribe(reader.recipient(), slow).unwrap())
     })
+}
+
+/// Adds a slow subscriber of these topics to the tree of the second machine, as a child that drains.
+fn subscribe_child(cluster: &mut Cluster, topics: &'static [&str]) -> Received {
+    let received = Received::default();
+    let reader = Reader {
+        delay: SECOND / 1000,
+        received: received.clone(),
+    };
+    cluster.on(1, async move |program| {
+        let child = Child::actor("reader", move |_| ready(Ok(reader.clone())));
+        let child = child.mailbox(Mailbox::bounded(4)).drain(true);
+        program.tree.start_child(child).await.unwrap();
+
+        let reader = program.tree.actor::<String>("reader").unwrap();
+        for name in topics {
+            let topic = program.node.topic::<String>(name).unwrap();
+            let subscribed = topic.subscribe(reader.recipient(), SlowSubscriber::Wait);
+            subscribed.unwrap();
+        }
+    });
+    cluster.run_for(2 * SECOND);
+    received
+}
+
+/// Publishes 500 lines while the third machine is paused. Returns how long that took, and how many
+/// copies were missed.
+fn publish_during_pause(cluster: &mut Cluster) -> (Duration, u64) {
+    cluster.run_for(2 * SECOND);
+    assert_eq!(publish(cluster, &numbers(1)).nodes, 2);
+    cluster.run_for(SECOND);
+
+    let node = cluster.program(0).node.clone();
+    let publishing = cluster.spawn(0, async move {
+        let topic = node.topic(NEWS).unwrap();
+        let began = now();
+        let mut missed = 0;
+        for line in numbers(500) {
+            missed += topic.publish(line).await.missed.len() as u64;
+        }
+        assert_eq!(node.system().dead_letters().total(), missed);
+        (now() - began, missed)
+    });
+    cluster.pause(2, 12 * SECOND);
+    cluster.join(publishing)
 }
 
 /// Publishes the lines from the first machine, and returns the result of the last.
@@ -160,6 +209,87 @@ fn node_that_is_cut_off_is_reported_and_delays_only_briefly() {
 
     cluster.run_for(SECOND);
     assert_eq!(received.locked()[1..], numbers(500));
+}
+
+#[test]
+fn hung_node_without_waiting_subscribers_holds_up_no_other() {
+    let mut cluster = start(3);
+    let (received, _) = subscribe(&cluster, 1, Duration::ZERO, SlowSubscriber::Wait);
+    subscribe(&cluster, 2, Duration::ZERO, SlowSubscriber::Miss);
+    let (_, ended) = subscribe(&cluster, 2, Duration::ZERO, SlowSubscriber::Wait);
+    ended.unsubscribe();
+
+    let (time, missed) = publish_during_pause(&mut cluster);
+    assert!(time < SECOND, "{time:?}");
+    assert!(missed >= 500 - 64, "{missed}");
+    assert_eq!(received.locked()[1..], numbers(500));
+}
+
+#[test]
+fn hung_node_with_a_waiting_subscriber_delays_until_unreachable() {
+    let mut cluster = start(3);
+    subscribe(&cluster, 1, Duration::ZERO, SlowSubscriber::Wait);
+    subscribe(&cluster, 2, Duration::ZERO, SlowSubscriber::Wait);
+
+    let (time, _) = publish_during_pause(&mut cluster);
+    assert!((SECOND..6 * SECOND).contains(&time), "{time:?}");
+}
+
+#[test]
+fn burst_beyond_the_window_reaches_a_healthy_node_that_may_miss() {
+    let mut cluster = start(2);
+    let (received, subscription) = subscribe(&cluster, 1, Duration::ZERO, SlowSubscriber::Miss);
+    cluster.run_for(2 * SECOND);
+
+    publish(&mut cluster, &numbers(1000));
+    cluster.run_for(SECOND);
+    assert_eq!(received.locked().len() as u64 + subscription.missed(), 1000);
+}
+
+#[test]
+fn drain_of_a_subscriber_includes_the_backlog_of_its_node() {
+    for order in [Stop::TreeFirst, Stop::NodeFirst] {
+        let mut cluster = start(2);
+
+        // The drain must not end with the topic that has no backlog.
+        let received = subscribe_child(&mut cluster, &["quiet", NEWS]);
+        assert_eq!(publish(&mut cluster, &numbers(1000)).missed, []);
+        cluster.stop(1, order);
+        assert_eq!(received.locked().len(), 1000, "{order:?}");
+    }
+}
+
+#[test]
+fn publisher_learns_that_all_subscribers_of_a_node_are_stopped() {
+    let mut cluster = start(2);
+    let received = subscribe_child(&mut cluster, &[NEWS]);
+    cluster.on(1, async |program| {
+        program.tree.terminate_child("reader").await.unwrap();
+    });
+    let published = publish(&mut cluster, &numbers(1));
+    assert_eq!((published.nodes, published.missed.len()), (0, 1));
+
+    cluster.on(1, async |program| {
+        program.tree.restart_child("reader").await.unwrap();
+    });
+    cluster.run_for(SECOND);
+    assert_eq!(publish(&mut cluster, &numbers(2)).nodes, 1);
+    cluster.run_for(SECOND);
+    assert_eq!(*received.locked(), numbers(2));
+}
+
+#[test]
+fn hung_subscriber_delays_the_drain_of_another_only_briefly() {
+    let mut cluster = start(2);
+    subscribe(&cluster, 1, 3600 * SECOND, SlowSubscriber::Wait);
+    subscribe_child(&mut cluster, &[NEWS]);
+    publish(&mut cluster, &numbers(10));
+
+    let began = cluster.now;
+    cluster.on(1, async |program| {
+        program.tree.terminate_child("reader").await.unwrap();
+    });
+    assert!(cluster.now - began < 4 * SECOND);
 }
 
 #[test]

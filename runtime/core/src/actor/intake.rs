@@ -3,11 +3,19 @@
 //! A remote tell is accepted long before it reaches the mailbox. The drain of an address with an
 //! intake is therefore *held* at first: the mailbox stays open, and the actor keeps running although
 //! it is empty. The intake stops its senders, delivers their messages, and then releases the drain.
+//! An address with several intakes waits for all of them.
 
-use std::{fmt, sync::Arc};
+use std::{
+    fmt,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
 
 use tokio::sync::Notify;
 
+use crate::AddressState;
 use crate::actor::{
     cell::{Cell, Core, command},
     reference::ActorRef,
@@ -16,18 +24,31 @@ use crate::actor::{
 /// Holds each drain of an address until [`release`](Self::release) is called or this is dropped.
 pub struct Intake {
     address: Arc<dyn Address>,
-    signal: Arc<Notify>,
+    signal: Arc<Signal>,
+}
+
+/// What an address shares with one of its intakes.
+#[derive(Default)]
+pub(crate) struct Signal {
+    pub(crate) changed: Notify,
+    /// Whether the intake has released the current drain. It changes under the address's lock.
+    pub(crate) has_released: AtomicBool,
 }
 
 /// A cell with its message type erased.
 trait Address: Send + Sync {
     fn core(&self) -> &Core;
+    fn queue_depth(&self) -> usize;
     fn release_drain(&self);
 }
 
 impl<M: Send + 'static> Address for Cell<M> {
     fn core(&self) -> &Core {
         &self.core
+    }
+
+    fn queue_depth(&self) -> usize {
+        self.queue.len()
     }
 
     fn release_drain(&self) {
@@ -43,7 +64,7 @@ impl<M: Send + 'static> Address for Cell<M> {
 impl Intake {
     /// Attaches an intake to an address.
     pub fn attach<M: Send + 'static>(actor: &ActorRef<M>) -> Self {
-        let signal = Arc::new(Notify::new());
+        let signal = Arc::new(Signal::default());
         actor.cell.core.add_intake(signal.clone());
         Self {
             address: actor.cell.clone(),
@@ -53,17 +74,30 @@ impl Intake {
 
     /// Waits until a drain or an incarnation has begun since the last call.
     pub async fn changed(&self) {
-        self.signal.notified().await;
+        self.signal.changed.notified().await;
     }
 
     /// Returns whether a drain waits for [`release`](Self::release).
     pub fn is_holding(&self) -> bool {
-        self.address.core().is_drain_held()
+        self.address.core().is_drain_held() && !self.signal.has_released.load(Ordering::Relaxed)
     }
 
-    /// Lets a held drain close the mailbox and finish.
+    /// Returns whether the mailbox refuses messages, or is about to.
+    pub fn is_stopped(&self) -> bool {
+        let core = self.address.core();
+        core.is_draining() || core.state() == AddressState::Stopped
+    }
+
+    /// Returns whether messages are queued in the mailbox.
+    pub fn has_messages(&self) -> bool {
+        self.address.queue_depth() > 0
+    }
+
+    /// Lets a held drain close the mailbox and finish, once the other intakes have done the same.
     pub fn release(&self) {
-        self.address.release_drain();
+        if self.address.core().release_intake(&self.signal) {
+            self.address.release_drain();
+        }
     }
 }
 

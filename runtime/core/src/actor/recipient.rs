@@ -4,7 +4,10 @@ use std::{fmt, future::Future, pin::Pin, sync::Arc};
 
 use tokio::sync::mpsc;
 
-use crate::{actor::reference::ActorRef, message::error::TellError};
+use crate::{
+    actor::{intake::Intake, monitor::Monitor, reference::ActorRef},
+    message::error::TellError,
+};
 
 /// A type-erased receiver of `T`, such as an actor whose messages convert from that type.
 ///
@@ -23,6 +26,10 @@ trait Receive<T>: Send + Sync {
     fn path(&self) -> Arc<str>;
     /// Returns whether the target is known to be permanently closed.
     fn is_gone(&self) -> bool;
+
+    fn attach_intake(&self) -> Option<(Intake, Monitor)> {
+        None
+    }
 }
 
 impl<T, M> Receive<T> for ActorRef<M>
@@ -49,6 +56,10 @@ where
 
     fn is_gone(&self) -> bool {
         ActorRef::is_gone(self)
+    }
+
+    fn attach_intake(&self) -> Option<(Intake, Monitor)> {
+        Some((Intake::attach(self), self.monitor()))
     }
 }
 
@@ -162,6 +173,13 @@ impl<T: Send + 'static> Recipient<T> {
 
     pub(crate) fn is_gone(&self) -> bool {
         self.target.is_gone()
+    }
+
+    /// If the target is a local actor, attaches an intake to it, and monitors it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn attach_intake(&self) -> Option<(Intake, Monitor)> {
+        self.target.attach_intake()
     }
 
     /// The path of the actor behind it.

@@ -12,6 +12,7 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
+use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 
 use crate::actor::recipient::Recipient;
@@ -80,6 +81,7 @@ struct Subscriber<T> {
     recipient: Recipient<T>,
     slow: SlowSubscriber,
     missed: AtomicU64,
+    ended: Notify,
 }
 
 /// The result of publishing a message.
@@ -215,12 +217,16 @@ impl<T: Send + 'static> Inner<T> {
             recipient,
             slow,
             missed: AtomicU64::new(0),
+            ended: Notify::new(),
         });
         subscribers.subscribed += 1;
         subscribers.all.insert(number, subscriber.clone());
         drop(subscribers);
-        // It may have been the last reference.
-        drop(gone);
+
+        // Each may be the last reference, so it is dropped after the lock.
+        for subscriber in gone {
+            subscriber.ended.notify_one();
+        }
         subscriber
     }
 }
@@ -229,6 +235,7 @@ impl<T> Inner<T> {
     fn remove(&self, subscriber: &Subscriber<T>) -> bool {
         // Dropped after the lock.
         let removed = self.subscribers.locked().all.remove(&subscriber.number);
+        subscriber.ended.notify_one();
         removed.is_some()
     }
 }
@@ -259,6 +266,13 @@ impl<T> Subscription<T> {
     /// handled.
     pub fn unsubscribe(&self) -> bool {
         self.topic.remove(&self.subscriber)
+    }
+
+    /// Resolves when the subscription has ended. Only one such future may exist.
+    #[doc(hidden)]
+    pub fn ended(&self) -> impl Future<Output = ()> + use<T> {
+        let subscriber = self.subscriber.clone();
+        async move { subscriber.ended.notified().await }
     }
 
     /// How many messages this subscriber missed.

@@ -56,7 +56,7 @@ impl Scaling {
         let publishing = (self.newsroom.clone()).publish_at_random(site.clone(), self.fork());
 
         let cluster = &mut self.run.cluster;
-        cluster.inspect(machine, |_| self.newsroom.subscribe(&site));
+        cluster.on(machine, |_| self.newsroom.clone().subscribe(site, machine));
         cluster.on(machine, |_| hosting);
         drop(cluster.spawn(machine, calling));
         drop(cluster.spawn(machine, publishing));
@@ -64,6 +64,12 @@ impl Scaling {
 
     /// Stops a node gracefully. That ends the asks of its callers, and no others.
     fn stop(&mut self, machine: usize) {
+        let other = self.random_machine();
+        if other != machine {
+            let backlog = (self.newsroom.clone()).publish_backlog(self.run.site(other), machine);
+            self.run.cluster.on(other, |_| backlog);
+        }
+
         let order = [Stop::TreeFirst, Stop::NodeFirst][self.random().below(2)];
         let site = self.run.site(machine);
         site.stop_calling();
@@ -176,7 +182,7 @@ impl Scaling {
         let deadline = self.run.cluster.now + 30 * SECOND;
         loop {
             let (site, newsroom) = (site.clone(), self.newsroom.clone());
-            let publish = async move |_| newsroom.publish(&site, party).await;
+            let publish = async move |_| newsroom.publish(&site, party, None).await;
             let id = self.run.cluster.on(machine, publish);
             self.run.cluster.run_for(SECOND / 2);
             if self.newsroom.receivers_of(id) == nodes {

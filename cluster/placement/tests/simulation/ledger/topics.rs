@@ -1,16 +1,18 @@
 //! A topic with a publisher and two subscribers on each node, and its rules.
 //!
 //! One subscriber hangs and misses messages. The other must get each message at most once and in
-//! order, and every one whose copy was queued for its node unless a node fails.
+//! order, and every one whose copy was queued for its node unless a node fails. That includes the
+//! backlog that it has when its node stops.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::pending;
+use std::future::{pending, ready};
 use std::sync::{Arc, Mutex};
 
 use tokio::time::sleep;
 use treewarden_base::random::Random;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{Actor, Context, Failure, Mailbox, SlowSubscriber, SpawnOptions};
+use treewarden_runtime::{Actor, Context, Failure, Mailbox, SlowSubscriber};
+use treewarden_supervisor::{Child, Shutdown};
 
 use super::actors::Site;
 use crate::simulation::cluster::SECOND;
@@ -31,12 +33,16 @@ struct Records {
 
 struct Publication {
     publisher: usize,
+    /// The machine whose subscriber needs time for it.
+    slow_on: Option<usize>,
     /// The number of nodes that the publisher was told would get it.
     promised: usize,
     received_by: BTreeSet<usize>,
 }
 
+#[derive(Clone)]
 struct Reader {
+    machine: usize,
     number: usize,
     newsroom: Arc<Newsroom>,
 }
@@ -46,6 +52,10 @@ impl Actor for Reader {
     type Error = Failure;
 
     async fn handle(&mut self, id: usize, _: &mut Context<Self>) -> Result<(), Failure> {
+        if self.newsroom.0.locked().publications[id].slow_on == Some(self.machine) {
+            sleep(SECOND / 200).await;
+        }
+
         let mut records = self.newsroom.0.locked();
         let publication = &mut records.publications[id];
         publication.received_by.insert(self.number);
@@ -71,38 +81,59 @@ impl Actor for Hung {
 }
 
 impl Newsroom {
-    pub(super) fn subscribe(self: &Arc<Self>, site: &Site) {
-        let node = &site.program.node;
-        let topic = node.topic::<usize>(NEWS).unwrap();
-        let small = || SpawnOptions::new().mailbox(Mailbox::bounded(1));
-        let hung = node.system().spawn_with(small(), Hung).unwrap();
-        topic
-            .subscribe(hung.recipient(), SlowSubscriber::Miss)
-            .unwrap();
+    pub(super) async fn subscribe(self: Arc<Self>, site: Site, machine: usize) {
+        let reader = Reader {
+            machine,
+            number: site.book.new_party(),
+            newsroom: self,
+        };
+        let reader = Child::actor("reader", move |_| ready(Ok(reader.clone()))).drain(true);
+        let hung =
+            Child::actor("hung", |_| ready(Ok(Hung))).shutdown(Shutdown::Timeout(SECOND / 100));
 
-        let number = site.book.new_party();
-        let newsroom = self.clone();
-        let reader = node
-            .system()
-            .spawn_with(small(), Reader { number, newsroom });
-        topic
-            .subscribe(reader.unwrap().recipient(), SlowSubscriber::Wait)
-            .unwrap();
+        let tree = &site.program.tree;
+        let topic = site.program.node.topic::<usize>(NEWS).unwrap();
+        for (name, child, slow) in [
+            ("reader", reader, SlowSubscriber::Wait),
+            ("hung", hung, SlowSubscriber::Miss),
+        ] {
+            let child = child.mailbox(Mailbox::bounded(1));
+            tree.start_child(child).await.unwrap();
+            let actor = tree.actor::<usize>(name).unwrap();
+            topic.subscribe(actor.recipient(), slow).unwrap();
+        }
+    }
+
+    /// Publishes more messages than the subscriber of `machine` can handle in a second.
+    pub(super) async fn publish_backlog(self: Arc<Self>, site: Site, machine: usize) {
+        let publisher = site.book.new_party();
+        for _ in 0..400 {
+            self.publish(&site, publisher, Some(machine)).await;
+        }
     }
 
     /// Publishes one message, and returns it.
-    pub(super) async fn publish(&self, site: &Site, publisher: usize) -> usize {
+    pub(super) async fn publish(
+        &self,
+        site: &Site,
+        publisher: usize,
+        slow_on: Option<usize>,
+    ) -> usize {
         let id = {
             let mut records = self.0.locked();
             records.publications.push(Publication {
                 publisher,
+                slow_on,
                 promised: 0,
                 received_by: BTreeSet::new(),
             });
             records.publications.len() - 1
         };
         let published = site.program.node.topic(NEWS).unwrap().publish(id).await;
-        self.0.locked().publications[id].promised = 1 + published.nodes;
+
+        // The publisher's own subscriber may have stopped once the node no longer calls.
+        let promised = usize::from(site.is_calling()) + published.nodes;
+        self.0.locked().publications[id].promised = promised;
         id
     }
 
@@ -110,7 +141,7 @@ impl Newsroom {
         let publisher = site.book.new_party();
         while site.is_calling() {
             for _ in 0..=random.below(3) {
-                self.publish(&site, publisher).await;
+                self.publish(&site, publisher, None).await;
             }
             sleep(random.duration_below(2 * SECOND)).await;
         }

@@ -22,10 +22,11 @@ use std::{
 };
 
 use slab::Slab;
-use tokio::{sync::Notify, time::Instant};
+use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
 use super::{Core, command};
+use crate::actor::intake;
 use crate::{
     actor::{
         host::{Life, Observer},
@@ -71,8 +72,9 @@ struct ColderState {
     /// Messages that were set aside; see [`crate::patterns::stash`].
     stash: Option<Box<dyn Any + Send>>,
     tasks: Option<Arc<Tasks>>,
-    /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor.
-    intakes: Vec<Arc<Notify>>,
+    /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor,
+    /// and for each subscription to a cluster topic.
+    intakes: Vec<Arc<intake::Signal>>,
     /// When the run loop last parked, and how many messages it had taken by then.
     idle: Option<(Instant, u64)>,
     /// A pending failure request: the incarnation number and the failure.
@@ -408,15 +410,23 @@ impl Core {
         StashGuard(cold)
     }
 
-    pub(crate) fn add_intake(&self, signal: Arc<Notify>) {
+    pub(crate) fn add_intake(&self, signal: Arc<intake::Signal>) {
         self.make_cold().colder().intakes.push(signal);
         self.marks.fetch_or(mark::HAS_INTAKE, Ordering::SeqCst);
     }
 
-    pub(crate) fn remove_intake(&self, signal: &Arc<Notify>) {
+    pub(crate) fn remove_intake(&self, signal: &Arc<intake::Signal>) {
         let mut cold = self.make_cold();
         let intakes = &mut cold.colder().intakes;
         intakes.retain(|other| !Arc::ptr_eq(other, signal));
+    }
+
+    /// Records the release of one intake, and returns whether all have released the drain.
+    pub(crate) fn release_intake(&self, signal: &intake::Signal) -> bool {
+        let mut cold = self.make_cold();
+        signal.has_released.store(true, Ordering::Relaxed);
+        let mut intakes = cold.colder().intakes.iter();
+        intakes.all(|other| other.has_released.load(Ordering::Relaxed))
     }
 
     /// Requests a drain that waits for the intakes, and returns `false` if there are none.
@@ -431,6 +441,11 @@ impl Core {
             return false;
         }
         let hold = if self.is_draining() { 0 } else { command::HELD };
+        if hold != 0 {
+            for signal in &cold.colder().intakes {
+                signal.has_released.store(false, Ordering::Relaxed);
+            }
+        }
         self.send_command(commands | command::DRAIN | hold);
         drop(cold);
 
@@ -442,7 +457,9 @@ impl Core {
     pub(super) fn notify_intakes(&self) {
         if self.is_marked(mark::HAS_INTAKE) {
             let intakes = self.make_cold().colder().intakes.clone();
-            intakes.iter().for_each(|signal| signal.notify_one());
+            intakes
+                .iter()
+                .for_each(|signal| signal.changed.notify_one());
         }
     }
 

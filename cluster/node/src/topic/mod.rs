@@ -3,30 +3,45 @@
 // Each node with subscribers has a relay actor in the topic's group. A publisher sends one copy to
 // each relay, which publishes it to a local topic.
 
+mod relay;
+mod subscribers;
+
 use std::{
     any::Any,
-    collections::BTreeMap,
-    convert::Infallible,
+    collections::{BTreeMap, BTreeSet},
     fmt,
     sync::{Arc, Mutex},
+    time::Duration,
 };
 
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Serialize, de::DeserializeOwned};
+use tokio::time::{Instant, sleep_until};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
-    Actor, ActorRef, Context, DeadLetterReason, Published, Recipient, SlowSubscriber, Subscription,
-    Topic,
+    DeadLetterReason, Published, Recipient, SlowSubscriber, Subscription,
     plumbing::guest::{self, Travelling},
 };
 
+use self::{
+    relay::{Relay, Relayed},
+    subscribers::Subscribers,
+};
 use crate::{
     Node,
-    groups::{ClusterGroups, ClusterRef, GroupError, TOPIC_BYTES_MAX},
+    groups::{Address, ClusterRef, GroupError, TOPIC_BYTES_MAX},
     membership::NodeId,
-    remote::{CodecError, Payload, RemoteMessage, RemoteTellError, from_message_pack},
+    remote::{RemoteTell, RemoteTellError},
 };
 
 const GROUP_PREFIX: &str = "~topic/";
+
+/// The prefix of the group of the relays that have a subscriber with the policy to wait. It is as
+/// long as [`GROUP_PREFIX`].
+const WAITING_PREFIX: &str = "~waits/";
+
+/// How long a publisher waits for the full link to a node on which no subscriber has the policy to
+/// wait. Without any wait, a healthy node would miss most of a burst.
+const STALL_TIMEOUT: Duration = Duration::from_millis(250);
 
 /// The maximum length of a topic's name, in bytes.
 pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
@@ -35,7 +50,7 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 /// corresponds to Pekko's distributed pub-sub and Phoenix.PubSub, and is cheap to clone.
 ///
 /// One copy of a message goes to each node that has subscribers. That node passes it to them as a
-/// local [`Topic`] does, so each subscriber chooses what happens when its mailbox is full.
+/// local [`Topic`](treewarden_runtime::Topic) does, so each subscriber chooses what happens when its mailbox is full.
 ///
 /// # Guarantees
 ///
@@ -43,9 +58,12 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 /// - A subscription applies to its own node at once, and to others when the directory's update
 ///   reaches them. Earlier messages are not replayed.
 /// - A message is lost if its link or node fails. A node that leaves gracefully first delivers the
-///   messages that it has published, and receives those that were sent to it.
-/// - A full subscriber delays publishers only if its policy is [`Wait`](SlowSubscriber::Wait). A
-///   node that hangs delays them once its link's window is full, and until it is unreachable.
+///   messages that it has published. A subscriber that drains first gets the messages that were
+///   published before its drain began.
+/// - A full subscriber delays publishers only if its policy is [`Wait`](SlowSubscriber::Wait).
+/// - A node that hangs fills its link. If it has a subscriber with that policy, it then delays
+///   publishers until it is unreachable. Otherwise it delays them once, for 250 ms, and
+///   [misses](ClusterPublished::missed) messages until its link has capacity again.
 ///
 /// # Examples
 ///
@@ -74,16 +92,8 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 #[doc(alias = "DistributedPubSub", alias = "PubSub")]
 pub struct ClusterTopic<T> {
     subscribers: Arc<Subscribers<T>>,
-    relay: ActorRef<Publication<T>>,
-}
-
-/// The subscribers of one node.
-struct Subscribers<T> {
-    local: Topic<T>,
-    groups: ClusterGroups,
-    group: String,
-    /// Keeps a leave of the group from overtaking a new subscription.
-    membership: Mutex<()>,
+    /// The nodes whose links have been full for [`STALL_TIMEOUT`], and have taken no copy since.
+    stalled: Arc<Mutex<BTreeSet<NodeId>>>,
 }
 
 /// The result of [`ClusterTopic::publish`].
@@ -144,16 +154,21 @@ impl Node {
         // Several nodes can share one system, and each has its own subscribers.
         let group = format!("{GROUP_PREFIX}{name}");
         let local = self.system().topic(format!("{group}@{}", self.id()));
+        let local = local.map_err(|_| other_type())?;
+        let relay = Relay(local.clone());
         let subscribers = Arc::new(Subscribers {
-            local: local.map_err(|_| other_type())?,
+            local,
+            relay: crate::internal::spawn(self.system(), &format!("topic/{name}"), relay),
             groups: self.groups(),
             group,
-            membership: Mutex::default(),
+            waiting_group: format!("{WAITING_PREFIX}{name}"),
+            counts: Mutex::default(),
         });
-        let relay = Relay(subscribers.clone());
-        let relay = crate::internal::spawn(self.system(), &format!("topic/{name}"), relay);
 
-        let topic = ClusterTopic { subscribers, relay };
+        let topic = ClusterTopic {
+            subscribers,
+            stalled: Arc::default(),
+        };
         topics.insert(name.to_owned(), Box::new(Running(topic.clone())));
         Ok(topic)
     }
@@ -163,37 +178,28 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
     /// Returns the name of the topic.
     #[must_use]
     pub fn name(&self) -> &str {
-        &self.subscribers.group[GROUP_PREFIX.len()..]
+        name_of(&self.subscribers.group)
     }
 
-    /// Subscribes `recipient` to the future messages of all nodes, like [`Topic::subscribe`].
+    /// Subscribes `recipient` to the future messages of all nodes, like
+    /// [`Topic::subscribe`](treewarden_runtime::Topic::subscribe).
     ///
     /// # Errors
     ///
-    /// Fails if this node has reached its limit of names and group memberships. A topic uses one
-    /// membership on each node, however many subscribers it has there.
+    /// Fails if this node has reached its limit of names and group memberships. A topic uses up to
+    /// three memberships on each node, however many subscribers it has there.
     pub fn subscribe(
         &self,
         recipient: Recipient<T>,
         slow: SlowSubscriber,
     ) -> Result<Subscription<T>, GroupError> {
-        let subscribers = &*self.subscribers;
-        let subscription = subscribers.local.subscribe(recipient, slow);
-
-        let membership = subscribers.membership.locked();
-        let joined = subscribers.groups.join(&subscribers.group, &self.relay);
-        drop(membership);
-        if let Err(error) = joined {
-            subscription.unsubscribe();
-            return Err(error);
-        }
-        Ok(subscription)
+        self.subscribers.add(recipient, slow)
     }
 
     /// Sends a message to the subscribers of all nodes.
     ///
-    /// The future waits for full links, and for local subscribers whose policy is to wait. All other
-    /// nodes and subscribers get the message first.
+    /// The future waits for full links, within the [stated limits](Self#guarantees), and for local
+    /// subscribers whose policy is to wait. All other nodes and subscribers get the message first.
     ///
     /// # Cancel safety
     ///
@@ -203,24 +209,33 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
         let mut relays = Vec::new();
         let mut missed = Vec::new();
         for found in groups.addresses(group) {
-            match groups.reference::<Publication<T>>(&found) {
-                Some(ClusterRef::Local(_)) => {}
-                Some(ClusterRef::Remote(relay)) if found.is_reachable => relays.push(relay),
-                Some(_) => missed.push((found.address.node, RemoteTellError::Disconnected(()))),
-                None => missed.push((found.address.node, RemoteTellError::ShutDown(()))),
-            }
+            let error = match groups.reference::<Relayed<T>>(&found) {
+                Some(ClusterRef::Local(_)) => continue,
+                None => RemoteTellError::ShutDown(()),
+                Some(_) if !found.is_reachable => RemoteTellError::Disconnected(()),
+                Some(_) if groups.is_stopped(&found.address) => RemoteTellError::NoReceiver {
+                    message: (),
+                    target: format!("the topic {:?}", self.name()).into(),
+                },
+                Some(ClusterRef::Remote(relay)) => {
+                    relays.push((found.address, relay));
+                    continue;
+                }
+            };
+            missed.push((found.address.node, error));
         }
 
         // A tell takes its place in the link's queue when it is created.
+        let stalled_at = Instant::now() + STALL_TIMEOUT;
         let tells: Vec<_> = (relays.iter())
-            .map(|relay| relay.tell(Publication(message.clone())))
+            .map(|(_, relay)| relay.tell(Relayed::Publication(message.clone())))
             .collect();
         let local = self.subscribers.local.publish(message).await;
         let mut nodes = 0;
-        for (relay, tell) in relays.iter().zip(tells) {
-            match tell.await {
+        for ((address, _), tell) in relays.iter().zip(tells) {
+            match self.finish_tell(tell, address, stalled_at).await {
                 Ok(()) => nodes += 1,
-                Err(error) => missed.push((relay.node().clone(), error.map(drop))),
+                Err(error) => missed.push((address.node.clone(), error)),
             }
         }
 
@@ -234,6 +249,49 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
         }
     }
 
+    /// Waits until the link has taken a copy, or gives up on that copy.
+    async fn finish_tell(
+        &self,
+        mut tell: RemoteTell<'_, Relayed<T>>,
+        relay: &Address,
+        stalled_at: Instant,
+    ) -> Result<(), RemoteTellError<()>> {
+        tokio::select! {
+            biased;
+            result = &mut tell => result.map_err(|error| error.map(drop))?,
+            error = self.until_given_up(relay, stalled_at) => if tell.cancel().is_some() {
+                return Err(error);
+            },
+        }
+        self.stalled.locked().remove(&relay.node);
+        Ok(())
+    }
+
+    /// Waits as long as a full link to this relay may delay a publisher, and returns the error.
+    async fn until_given_up(&self, relay: &Address, stalled_at: Instant) -> RemoteTellError<()> {
+        let Subscribers {
+            groups,
+            group,
+            waiting_group,
+            ..
+        } = &*self.subscribers;
+        if groups.is_member(waiting_group, relay) {
+            groups.until_unreachable(group, &relay.node).await;
+            return RemoteTellError::Disconnected(());
+        }
+
+        if !self.stalled.locked().contains(&relay.node) {
+            sleep_until(stalled_at).await;
+
+            // A stalled node that has failed never takes a copy again, so it is forgotten here.
+            let members = groups.addresses(group);
+            let mut stalled = self.stalled.locked();
+            stalled.retain(|node| members.iter().any(|found| found.address.node == *node));
+            stalled.insert(relay.node.clone());
+        }
+        RemoteTellError::Full(())
+    }
+
     fn record_miss(&self, node: &NodeId, error: &RemoteTellError<()>) {
         // Any other error has its cause in the cluster, which reports it.
         if let RemoteTellError::TooLarge { .. } | RemoteTellError::Unencodable { .. } = error {
@@ -244,7 +302,7 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
         let reason = DeadLetterReason::SlowSubscriber;
         let message = None::<T>;
         guest::discard(
-            self.relay.system(),
+            self.subscribers.relay.system(),
             path,
             message,
             Travelling::default(),
@@ -257,66 +315,31 @@ impl<T> Clone for ClusterTopic<T> {
     fn clone(&self) -> Self {
         Self {
             subscribers: self.subscribers.clone(),
-            relay: self.relay.clone(),
+            stalled: self.stalled.clone(),
         }
     }
 }
 
 impl<T> fmt::Debug for ClusterTopic<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = &self.subscribers.group[GROUP_PREFIX.len()..];
+        let name = name_of(&self.subscribers.group);
         write!(f, "ClusterTopic({name})")
     }
+}
+
+fn name_of(group: &str) -> &str {
+    &group[GROUP_PREFIX.len()..]
 }
 
 /// The topics of a node by name. Each value is a [`Running`].
 #[derive(Default)]
 pub(crate) struct Topics(Mutex<BTreeMap<String, Box<dyn Any + Send>>>);
 
-/// Stops the relay of a topic when its node is dropped.
-struct Running<T>(ClusterTopic<T>);
+/// Drains the relay of a topic when its node is dropped. The subscribers can outlive the node.
+struct Running<T: Send + 'static>(ClusterTopic<T>);
 
-impl<T> Drop for Running<T> {
+impl<T: Send + 'static> Drop for Running<T> {
     fn drop(&mut self) {
-        self.0.relay.stop();
-    }
-}
-
-/// A message of a topic on its way to another node.
-#[derive(Serialize, Deserialize)]
-struct Publication<T>(T);
-
-impl<T: Serialize + DeserializeOwned + Send + 'static> RemoteMessage for Publication<T> {
-    const NAME: &'static str = "~topic";
-    const VERSION: u32 = 1;
-    const IS_SELF_DESCRIBING: bool = true;
-
-    fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
-        out.message_pack(&self.0)
-    }
-
-    fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        from_message_pack(bytes).map(Self)
-    }
-}
-
-struct Relay<T>(Arc<Subscribers<T>>);
-
-impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> Actor for Relay<T> {
-    type Msg = Publication<T>;
-    type Error = Infallible;
-
-    async fn handle(&mut self, copy: Self::Msg, cx: &mut Context<Self>) -> Result<(), Infallible> {
-        let subscribers = &*self.0;
-        let published = subscribers.local.publish(copy.0).await;
-
-        // Without subscribers, this node needs no further copies.
-        if published.delivered == 0 {
-            let _membership = subscribers.membership.locked();
-            if subscribers.local.subscribers() == 0 {
-                subscribers.groups.leave(&subscribers.group, &cx.myself());
-            }
-        }
-        Ok(())
+        self.0.subscribers.relay.drain();
     }
 }
