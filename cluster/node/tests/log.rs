@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tracing::Level;
 use treewarden_cluster::{
+    Node,
     membership::{BootUid, NodeId, NodeName},
     remote::{LinkCount, RemoteAskError, RemoteMessage},
 };
@@ -29,6 +30,16 @@ impl RemoteMessage for Question {
     const VERSION: u32 = 1;
 }
 
+/// Starts two nodes, and waits until the second has accepted a link from the first. The dialer's link
+/// is open before that, but only an accepted one carries the notice of a shutdown.
+async fn start_linked() -> (Node, Node) {
+    let a = test_node::start("a", &[]).await;
+    let b = test_node::start("b", &[&a]).await;
+    let is_accepted = || a.links().status(&b.id()).is_open && b.links().status(&a.id()).is_called;
+    until("the link is accepted", is_accepted).await;
+    (a, b)
+}
+
 #[tokio::test]
 async fn log_explains_why_messages_were_not_sent() {
     let log = LogCapture::start(Level::WARN);
@@ -49,9 +60,7 @@ async fn log_explains_why_messages_were_not_sent() {
 #[tokio::test]
 async fn update_of_names_for_a_node_that_is_leaving_is_no_warning() {
     let log = LogCapture::start(Level::WARN);
-    let a = test_node::start("a", &[]).await;
-    let b = test_node::start("b", &[&a]).await;
-    until("both have a link", || a.links().status(&b.id()).is_open).await;
+    let (a, b) = start_linked().await;
 
     // This is the moment of a shutdown at which the links are closed, and the leave is not known.
     b.links().shutdown().await;
@@ -69,9 +78,7 @@ async fn update_of_names_for_a_node_that_is_leaving_is_no_warning() {
 async fn only_a_lost_tell_to_a_node_that_is_leaving_is_a_warning() {
     let log = LogCapture::start(Level::WARN);
     let has_warned = || format!("{log:?}").contains("there is no link");
-    let a = test_node::start("a", &[]).await;
-    let b = test_node::start("b", &[&a]).await;
-    until("both have a link", || a.links().status(&b.id()).is_open).await;
+    let (a, b) = start_linked().await;
 
     // The first ask opens the link of the application's messages.
     let there = a.remote(&b.id(), "r");
