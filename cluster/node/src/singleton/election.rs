@@ -447,7 +447,7 @@ impl SingletonElection {
         let me = self.agent.id();
         let state = self.agent.state();
 
-        // The oldest candidate of an exclusive singleton requests the lease whoever holds it.
+        // The oldest candidate of an exclusive singleton requests the lease even if it is held.
         let Line { host, heir, oldest } = self.line();
         let is_host = host.as_ref() == Some(&me);
         let may_ask = self.claim.is_some() && oldest.as_ref() == Some(&me);

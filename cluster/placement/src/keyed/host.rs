@@ -107,7 +107,7 @@ pub(super) async fn serve<M: RemoteMessage>(
         () = reports::run(&settings) => {}
     }
 
-    // The election goes on, because the node can lose its majority during the handover.
+    // The election continues, because the node can lose its majority during the handover.
     tokio::select! {
         biased;
         () = host.close_all() => {}
