@@ -35,7 +35,7 @@ pub use crate::{
         Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked,
     },
     mailbox::Standing,
-    system::{HeldRoots, Root, RootAttachment},
+    system::{HeldRoots, Root, RootAttachment, heap::merge_freed_blocks},
 };
 
 #[cfg(feature = "wire")]

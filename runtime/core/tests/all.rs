@@ -10,6 +10,7 @@ mod common;
 mod cycle_model;
 mod deadlock;
 mod exits;
+mod fan_out;
 mod forwarding;
 mod groups;
 mod hosting;

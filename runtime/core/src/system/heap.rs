@@ -26,3 +26,12 @@ fn grow() {
         drop(std::hint::black_box(Vec::<u8>::with_capacity(BYTES)));
     }
 }
+
+/// Makes the allocator merge the small blocks that were freed since the last call.
+///
+/// glibc postpones that until the next large allocation. After 200 000 actors have stopped, that one
+/// allocation would take 40 ms, so an operation that works in slices calls this between them.
+pub fn merge_freed_blocks() {
+    const LARGE: usize = 4096;
+    drop(std::hint::black_box(Vec::<u8>::with_capacity(LARGE)));
+}

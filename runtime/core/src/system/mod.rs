@@ -12,7 +12,7 @@
 mod builder;
 mod coop_budget;
 pub(crate) mod groups;
-mod heap;
+pub(crate) mod heap;
 mod held;
 mod monitoring;
 pub(crate) mod registry;

@@ -7,6 +7,7 @@
 //!    own, as in a `FuturesUnordered`.
 
 use std::{
+    cell::OnceCell,
     mem,
     sync::{Arc, Weak},
     time::Duration,
@@ -15,7 +16,7 @@ use std::{
 use tokio::{runtime::Handle, time::Instant};
 use treewarden_base::sync::MutexExt;
 
-use super::{DeadlockDetector, Target};
+use super::{DeadlockDetector, Target, waits::FirstSenders};
 use crate::{actor::cell::Cell, mailbox::WaitersView};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -76,7 +77,8 @@ impl DeadlockDetector {
     fn check_lists(&self, now: Instant) -> bool {
         // The lists are taken out, so that they are checked without the lock.
         let mut lists = mem::take(&mut self.lists.locked().lists);
-        lists.retain_mut(|list| self.check_list(list, now));
+        let first_senders = OnceCell::new();
+        lists.retain_mut(|list| self.check_list(list, now, &first_senders));
 
         // Other threads may have added lists in the meantime.
         let mut watched = self.lists.locked();
@@ -89,7 +91,12 @@ impl DeadlockDetector {
     }
 
     /// Checks one list, and returns whether it still has senders.
-    fn check_list(&self, list: &mut WatchedList, now: Instant) -> bool {
+    fn check_list(
+        &self,
+        list: &mut WatchedList,
+        now: Instant,
+        first_senders: &OnceCell<FirstSenders>,
+    ) -> bool {
         let Some(target) = list.target.upgrade() else {
             return false;
         };
@@ -115,13 +122,19 @@ impl DeadlockDetector {
 
         if now - since >= list.next_warning {
             list.next_warning *= 2;
-            self.warn_of_long_wait(&*target, view, now - since);
+            let first_senders = first_senders.get_or_init(|| self.waits.locked().first_senders());
+            let first = first_senders.get(&target.address());
+            Self::warn_of_long_wait(&*target, view, now - since, first.cloned());
         }
         true
     }
 
-    fn warn_of_long_wait(&self, target: &dyn Target, view: WaitersView, waited: Duration) {
-        let first = self.waits.locked().first_sender_to(target);
+    fn warn_of_long_wait(
+        target: &dyn Target,
+        view: WaitersView,
+        waited: Duration,
+        first: Option<Arc<str>>,
+    ) {
         tracing::warn!(
             path = %target.core().path(),
             state = ?target.core().state(),

@@ -1,6 +1,7 @@
 //! Keeps the graph up to date with the waits of handlers and tasks, and acts on its cycles.
 
 use std::{
+    collections::HashMap,
     fmt,
     sync::Arc,
     task::{Poll, Waker},
@@ -193,17 +194,27 @@ impl Waits {
         Cycle(steps.collect())
     }
 
-    /// Returns the path of the actor that has waited longest for capacity in a mailbox.
-    pub(super) fn first_sender_to(&self, target: &dyn Target) -> Option<Arc<str>> {
+    /// Returns the path of the actor that has waited longest for capacity in each mailbox.
+    pub(super) fn first_senders(&self) -> FirstSenders {
         let senders = self.graph.details().filter_map(|entry| match entry.wait {
-            Wait::Capacity { ticket } if entry.targets[0].address() == target.address() => {
-                Some((ticket, entry.path.clone()?))
+            Wait::Capacity { ticket } => {
+                Some((ticket, entry.targets[0].address(), entry.path.clone()?))
             }
             _ => None,
         });
-        senders.min().map(|(_, path)| path)
+        let mut senders: Vec<_> = senders.collect();
+        senders.sort_unstable_by_key(|(ticket, ..)| *ticket);
+
+        let mut first = FirstSenders::new();
+        for (_, target, path) in senders {
+            first.entry(target).or_insert(path);
+        }
+        first
     }
 }
+
+/// The path of a sender, by the address of the actor for which it waits.
+pub(super) type FirstSenders = HashMap<usize, Arc<str>>;
 
 impl DeadlockDetector {
     /// Returns the node that a snapshot shows below an actor, if that actor is part of a cycle.

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use treewarden_base::{random::fresh_seed, sync::MutexExt};
 
 use super::{
+    census::Census,
     ejection::{Ejection, Evidence},
     policy::{Candidates, Draw, PeakEwma, Routing, choose},
     target::{AskTerms, Measured, Outcome, Target},
@@ -89,8 +90,8 @@ pub struct Balancer {
     /// Counts choices; random numbers are hashes of it and the seed.
     turn: AtomicU64,
     seed: u64,
-    /// Held while deciding whether another target may be ejected.
-    ejecting: Mutex<()>,
+    /// Held while a target is ejected or readmitted. It is locked before a target's health.
+    ejecting: Mutex<Census>,
 }
 
 impl Balancer {
@@ -128,11 +129,15 @@ impl Balancer {
 
     /// Ejects a target for `length` or, with `None`, until it is [readmitted](Self::readmit).
     pub fn eject(&self, measured: &Measured, length: Option<Duration>) {
+        let mut census = self.ejecting.locked();
+        *census = Census::default();
         measured.health(|health| health.eject_by_hand(Instant::now(), length));
     }
 
     /// Ends the ejection of a target, and forgets its failures.
     pub fn readmit(&self, measured: &Measured) {
+        let mut census = self.ejecting.locked();
+        *census = Census::default();
         measured.health(|health| health.readmit());
     }
 
@@ -229,23 +234,18 @@ fn note_failure<R: Routes>(router: &R, target: &R::Target, evidence: Evidence) {
         return;
     };
     let measured = target.measured();
-    let _turn = ejecting.locked();
-    let is_ejected = measured.health(|health| {
-        // This inspects all other targets, so it runs only when this one is due for ejection.
-        // `ejecting` ensures that only one thread holds two health locks.
-        let has_room = || {
-            let targets = router.targets();
-            let others = targets.iter().map(Target::measured);
-            let others = others.filter(|other| !std::ptr::eq(*other, measured));
-            let others_out = others.filter(|other| other.is_ejected()).count();
-            ejection.has_room(others_out, targets.len())
-        };
-        match evidence {
-            Evidence::Observed => health.failed(Instant::now(), ejection, has_room),
-            Evidence::Reported => health.reported(Instant::now(), ejection, has_room),
-        }
+    let targets = router.targets();
+    let mut census = ejecting.locked();
+    census.follow(&targets);
+
+    let now = Instant::now();
+    let has_room = || ejection.has_room(census.ejected(now), targets.len());
+    let is_ejected = measured.health(|health| match evidence {
+        Evidence::Observed => health.failed(now, ejection, has_room),
+        Evidence::Reported => health.reported(now, ejection, has_room),
     });
     if is_ejected {
+        census.record(measured);
         router.ejected(target);
     }
 }

@@ -141,6 +141,11 @@ impl Health {
         }
     }
 
+    /// Returns when the latest ejection ends or has ended, unless it lasts until a readmission.
+    pub(super) fn ejection_end(&self) -> Option<Instant> {
+        self.out?.until
+    }
+
     pub(super) fn is_ejected_by_hand(&self, now: Instant) -> bool {
         self.is_ejected(now) && self.out.is_some_and(|out| out.is_manual)
     }

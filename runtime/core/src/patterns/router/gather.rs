@@ -6,7 +6,7 @@ use std::{
     marker::PhantomData,
     pin::Pin,
     sync::Arc,
-    task::Poll,
+    task::{Context, Poll},
     time::Duration,
 };
 
@@ -19,8 +19,15 @@ use super::{
     error::RoutedAskError,
     send::ask_target,
     target::{AskTerms, Target},
+    woken::Woken,
 };
-use crate::message::reply::Reply;
+use crate::message::{
+    reply::Reply,
+    scope::{self, Probe},
+};
+
+/// The number of asks after which [`collect`] yields.
+const POLLS_MAX: usize = 1024;
 
 /// How many answers are enough.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -215,38 +222,60 @@ where
 pub async fn collect<T, W, E, A>(
     need: Need,
     mut gathered: Gathered<T, W, E>,
-    asked: Vec<(W, A)>,
+    asked: impl IntoIterator<Item = (W, A), IntoIter: ExactSizeIterator>,
 ) -> Result<Gathered<T, W, E>, TooFew<T, W, E>>
 where
     A: Future<Output = Result<T, E>>,
 {
-    let workers = gathered.answers.len() + gathered.failures.len() + asked.len();
-    let pinned = |(who, asking)| (who, Box::pin(asking));
-    let mut pending: Vec<_> = asked.into_iter().map(pinned).collect();
+    let mut unpolled = asked.into_iter();
+    let workers = gathered.answers.len() + gathered.failures.len() + unpolled.len();
+    let mut pending = Vec::with_capacity(unpolled.len());
+    let mut woken = Woken::default();
 
-    // Progress is checked before each poll, so that no ask is awaited once the result is certain.
     let progress = poll_fn(|cx| {
-        // The asks share one waker, so each wake-up polls all pending asks in order.
-        let mut index = 0;
+        // The deadlock detector learns of a wait only if that wait is polled during the probe.
+        let mut polls_max = POLLS_MAX;
+        if scope::probe() == Probe::Chase {
+            woken.wake_all();
+            polls_max = usize::MAX;
+        }
+
+        // An ask that wakes itself wants to yield, so later wake-ups are left to the next poll.
+        let mut polls_left = polls_max.min(unpolled.len() + woken.count_or_register(cx.waker()));
         loop {
+            // Progress is checked first, so that no ask is awaited once the result is certain.
             let Gathered { answers, failures } = &mut gathered;
             match progress(need, workers, answers.len(), failures.len()) {
-                Progress::Open if index < pending.len() => {}
-                Progress::Open => return Poll::Pending,
+                Progress::Open if polls_left > 0 => polls_left -= 1,
+                Progress::Open => break,
                 progress => return Poll::Ready(progress),
             }
-            match pending[index].1.as_mut().poll(cx) {
-                Poll::Pending => index += 1,
-                Poll::Ready(answer) => {
-                    // The next ask moves into this position, so `index` does not advance.
-                    let (who, _) = pending.remove(index);
-                    match answer {
-                        Ok(answer) => answers.push(answer),
-                        Err(error) => failures.push((who, error)),
-                    }
+
+            let number = if let Some((who, asking)) = unpolled.next() {
+                pending.push(Some((who, Box::pin(asking))));
+                woken.add()
+            } else if let Some(number) = woken.next() {
+                number
+            } else {
+                break;
+            };
+            if let Some(waker) = woken.waker(number)
+                && let Some((_, asking)) = &mut pending[number]
+                && let Poll::Ready(answer) = asking.as_mut().poll(&mut Context::from_waker(&waker))
+                && let Some((who, _)) = pending[number].take()
+            {
+                woken.remove(number);
+                match answer {
+                    Ok(answer) => answers.push(answer),
+                    Err(error) => failures.push((who, error)),
                 }
             }
         }
+
+        if unpolled.len() + woken.count_or_register(cx.waker()) > 0 {
+            cx.waker().wake_by_ref();
+        }
+        Poll::Pending
     })
     .await;
 

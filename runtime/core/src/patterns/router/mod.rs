@@ -8,8 +8,10 @@
 //! | `policy` | [`Routing`]: the selection algorithms; sans-I/O |
 //! | `latency` | the latency estimate of a target; sans-I/O |
 //! | `ejection` | [`Ejection`]: when and for how long a target is excluded; sans-I/O |
+//! | `census` | the number of ejected targets |
 //! | `send` | tell, ask, broadcast |
 //! | `gather` | [`Gather`]: asking all workers concurrently |
+//! | `woken` | which of many concurrent asks or tells to poll |
 //! | `worker` | a local actor as a target |
 //! | `shown` | router metrics |
 //! | `error` | the errors of routed tells and asks |
@@ -24,6 +26,7 @@
 
 mod balancer;
 mod blocking;
+mod census;
 mod ejection;
 mod error;
 mod gather;
@@ -32,6 +35,7 @@ mod policy;
 mod send;
 mod shown;
 mod target;
+mod woken;
 mod worker;
 
 use std::{

@@ -18,7 +18,7 @@ use super::{ejection::Health, latency::Latency};
 use crate::message::{envelope::MessageContext, error::AskError, reply::Reply};
 
 /// A destination that a router can select and send to.
-pub trait Target: Send + Sync {
+pub trait Target: Send + Sync + 'static {
     /// The message type.
     type Message: Send + 'static;
     /// The type of the target's name.

@@ -4,24 +4,29 @@
 //! is full: the publisher waits, the subscriber misses the message, or it is unsubscribed. Missed
 //! messages are counted, and also become dead letters. A topic has no queue of its own.
 
-use std::any::{TypeId, type_name};
-use std::collections::BTreeMap;
-use std::fmt;
-use std::sync::{
-    Arc, Mutex,
-    atomic::{AtomicU64, Ordering},
-};
+mod offer;
+mod subscribers;
 
-use tokio::sync::Notify;
+use std::any::{TypeId, type_name};
+use std::collections::VecDeque;
+use std::fmt;
+use std::sync::{Arc, Mutex, atomic::Ordering};
+
 use treewarden_base::sync::MutexExt;
 
+use self::offer::{Offer, Offered, QueuedPass};
+use self::subscribers::{Subscriber, Subscribers};
 use crate::actor::recipient::Recipient;
 use crate::base::criticality::Criticality;
+use crate::message::coop::cooperate;
 use crate::message::error::TellError;
 use crate::patterns::router::{Gathered, Need, TooFew, collect};
 use crate::system::registry::LookupError;
 use crate::system::{System, topics::Named};
 use crate::{base::dead_letter_reason::DeadLetterReason, message::dead_letter::DeadLetter};
+
+/// This many deliveries count as one message toward the publisher's cooperative budget.
+const DELIVERIES_PER_MESSAGE: usize = 32;
 
 /// The policy for a subscriber whose mailbox is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,25 +68,8 @@ pub struct Topic<T> {
 struct Inner<T> {
     name: Arc<str>,
     subscribers: Mutex<Subscribers<T>>,
-}
-
-struct Subscribers<T> {
-    /// By number, and so in the order in which they subscribed.
-    all: BTreeMap<u64, Arc<Subscriber<T>>>,
-    subscribed: u64,
-    /// The number of subscribers at which ended ones are next removed.
-    looked_through_at: usize,
-}
-
-/// With fewer subscribers than this, `add` does not check for ended ones.
-const FEW: usize = 4;
-
-struct Subscriber<T> {
-    number: u64,
-    recipient: Recipient<T>,
-    slow: SlowSubscriber,
-    missed: AtomicU64,
-    ended: Notify,
+    /// The publishes that have yielded before they reached all subscribers, oldest first.
+    passes: Mutex<VecDeque<Arc<Mutex<QueuedPass<T>>>>>,
 }
 
 /// The result of publishing a message.
@@ -114,75 +102,60 @@ impl<T: Clone + Send + 'static> Topic<T> {
     /// How many subscribers there are.
     #[must_use]
     pub fn subscribers(&self) -> usize {
-        self.inner.subscribers.locked().all.len()
+        self.inner.subscribers.locked().count()
     }
 
     /// Sends a message to every subscriber.
     ///
-    /// Subscribers with capacity receive it before the future first yields, in the order in which
-    /// they subscribed. The future then waits concurrently for the full subscribers whose policy is
-    /// to wait. If it is dropped, those that are still full miss the message.
+    /// Subscribers with capacity receive it first, in the order in which they subscribed, and
+    /// before the message of any later publish. With more than 4096 subscribers, the future yields
+    /// to other tasks in between. It then waits concurrently for the full subscribers whose policy
+    /// is to wait.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped after its first delivery, all subscribers with capacity still
+    /// receive the message. Those that are full miss it.
     pub async fn publish(&self, message: T) -> Published {
-        crate::message::coop::cooperate(1).await;
-
-        // The list is copied, because the loop below runs the user's `Clone` and removes
-        // subscribers, which takes this lock.
-        let subscribers: Vec<_> = {
-            let subscribers = self.inner.subscribers.locked();
-            subscribers.all.values().cloned().collect()
-        };
+        cooperate(1 + self.subscribers() / DELIVERIES_PER_MESSAGE).await;
 
         // The first pass never waits, so that a slow subscriber does not delay the others.
-        let mut published = Published::default();
-        let mut waiting = Vec::new();
-        for subscriber in subscribers {
-            match (
-                subscriber.recipient.try_tell(message.clone()),
-                subscriber.slow,
-            ) {
-                (Ok(()), _) => published.delivered += 1,
-                (Err(TellError::Full(())), SlowSubscriber::Wait) => waiting.push(subscriber),
-                // A subscriber that is gone never returns. A stopped one may be started again, so
-                // it stays subscribed and only misses this message.
-                (Err(TellError::Gone(())), _)
-                | (Err(TellError::Full(())), SlowSubscriber::Unsubscribe) => {
-                    self.inner.remove(&subscriber);
-                    published.unsubscribed += 1;
-                    self.miss(&subscriber);
-                }
-                (
-                    Err(TellError::Full(()) | TellError::TooHeavy(()) | TellError::Stopped(())),
-                    _,
-                ) => {
-                    published.missed += 1;
-                    self.miss(&subscriber);
-                }
-            }
+        let offer = self.offer(&message);
+        let Offered {
+            mut published,
+            full,
+        } = match offer {
+            Offer::Finished(offered) => offered,
+            Offer::Sliced(sliced) => sliced.finish().await,
+        };
+        if full.is_empty() {
+            return published;
         }
 
-        // The full subscribers are awaited concurrently.
-        let telling = waiting
-            .iter()
-            .map(|subscriber| (subscriber, subscriber.recipient.tell(message.clone())));
         // `Need::All` waits for every tell even after a failure, so both results are complete.
+        let telling = full.into_iter().map(move |subscriber| {
+            let recipient = subscriber.recipient.clone();
+            let message = message.clone();
+            (subscriber, async move { recipient.tell(message).await })
+        });
         let (Ok(gathered) | Err(TooFew { gathered, .. })) =
-            collect(Need::All, Gathered::default(), telling.collect()).await;
+            collect(Need::All, Gathered::default(), telling).await;
         published.delivered += gathered.answers.len();
         for (subscriber, error) in gathered.failures {
             match error {
                 TellError::Gone(()) => {
-                    self.inner.remove(subscriber);
+                    self.inner.remove(&subscriber);
                     published.unsubscribed += 1;
                 }
                 _ => published.missed += 1,
             }
-            self.miss(subscriber);
+            self.miss(&subscriber);
         }
         published
     }
 
     fn miss(&self, subscriber: &Subscriber<T>) {
-        subscriber.missed.fetch_add(1, Ordering::Relaxed);
+        subscriber.status.missed.fetch_add(1, Ordering::Relaxed);
         let reason = DeadLetterReason::SlowSubscriber;
         let criticality = Criticality::default();
         let letter = || DeadLetter {
@@ -198,34 +171,16 @@ impl<T: Clone + Send + 'static> Topic<T> {
 }
 
 impl<T: Send + 'static> Inner<T> {
-    /// Adds a subscriber. Removes ended subscribers whenever the count has doubled since the last
-    /// sweep, because the next publish may be a long time away.
-    fn add(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Arc<Subscriber<T>> {
+    /// Adds a subscriber. It occasionally removes ended ones, because the next publish may be a long
+    /// time away.
+    fn add(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscriber<T> {
         let mut subscribers = self.subscribers.locked();
-        let mut gone = Vec::new();
-        if subscribers.all.len() >= subscribers.looked_through_at {
-            subscribers.all.retain(|_, subscriber| {
-                let is_gone = subscriber.recipient.is_gone();
-                gone.extend(is_gone.then(|| subscriber.clone()));
-                !is_gone
-            });
-            subscribers.looked_through_at = 2 * subscribers.all.len() + FEW;
-        }
-        let number = subscribers.subscribed;
-        let subscriber = Arc::new(Subscriber {
-            number,
-            recipient,
-            slow,
-            missed: AtomicU64::new(0),
-            ended: Notify::new(),
-        });
-        subscribers.subscribed += 1;
-        subscribers.all.insert(number, subscriber.clone());
+        let gone = subscribers.remove_gone();
+        let subscriber = subscribers.add(recipient, slow);
         drop(subscribers);
 
-        // Each may be the last reference, so it is dropped after the lock.
         for subscriber in gone {
-            subscriber.ended.notify_one();
+            subscriber.status.ended.notify_one();
         }
         subscriber
     }
@@ -233,9 +188,8 @@ impl<T: Send + 'static> Inner<T> {
 
 impl<T> Inner<T> {
     fn remove(&self, subscriber: &Subscriber<T>) -> bool {
-        // Dropped after the lock.
-        let removed = self.subscribers.locked().all.remove(&subscriber.number);
-        subscriber.ended.notify_one();
+        let removed = self.subscribers.locked().remove(subscriber.number);
+        subscriber.status.ended.notify_one();
         removed.is_some()
     }
 }
@@ -258,7 +212,7 @@ impl<T> fmt::Debug for Topic<T> {
 /// A subscription to a topic. Dropping it does not end the subscription.
 pub struct Subscription<T> {
     topic: Arc<Inner<T>>,
-    subscriber: Arc<Subscriber<T>>,
+    subscriber: Subscriber<T>,
 }
 
 impl<T> Subscription<T> {
@@ -271,14 +225,14 @@ impl<T> Subscription<T> {
     /// Resolves when the subscription has ended. Only one such future may exist.
     #[doc(hidden)]
     pub fn ended(&self) -> impl Future<Output = ()> + use<T> {
-        let subscriber = self.subscriber.clone();
-        async move { subscriber.ended.notified().await }
+        let status = self.subscriber.status.clone();
+        async move { status.ended.notified().await }
     }
 
     /// How many messages this subscriber missed.
     #[must_use]
     pub fn missed(&self) -> u64 {
-        self.subscriber.missed.load(Ordering::Relaxed)
+        self.subscriber.status.missed.load(Ordering::Relaxed)
     }
 }
 
@@ -306,11 +260,8 @@ impl System {
         let named = topics.entry(name.clone()).or_insert_with(|| Named {
             topic: Box::new(Arc::new(Inner::<T> {
                 name: name.clone(),
-                subscribers: Mutex::new(Subscribers {
-                    all: BTreeMap::new(),
-                    subscribed: 0,
-                    looked_through_at: FEW,
-                }),
+                subscribers: Mutex::new(Subscribers::new()),
+                passes: Mutex::default(),
             })),
             type_id: TypeId::of::<T>(),
             message_type: type_name::<T>(),

@@ -1,0 +1,205 @@
+//! The first pass of a publish, which offers the message to each subscriber and never waits.
+//!
+//! In a large topic, this pass yields between slices. A later message must not overtake it then, so
+//! the unfinished passes of a topic form a queue, and each publisher advances the oldest one. No
+//! publisher therefore depends on another one being polled.
+
+use std::any::Any;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::{Arc, Mutex};
+
+use tracing::Span;
+use treewarden_base::sync::MutexExt;
+
+use super::subscribers::{PAGE, Subscriber};
+use super::{Published, SlowSubscriber, Topic};
+use crate::actor::cell::poll_budget::YieldNow;
+use crate::message::error::TellError;
+
+/// A publish to at most this many subscribers does not yield. It takes about a millisecond.
+const WHOLE_MAX: usize = 4096;
+
+/// The number of subscribers after which a larger publish yields. A single-threaded runtime polls
+/// 61 tasks before it returns to its main future, so the woken tasks never pile up.
+const SLICE: usize = PAGE as usize;
+
+/// The result of a pass.
+pub(super) struct Offered<T> {
+    pub(super) published: Published,
+    /// The subscribers for which the publisher has to wait.
+    pub(super) full: Vec<Subscriber<T>>,
+}
+
+impl<T> Default for Offered<T> {
+    fn default() -> Self {
+        Self {
+            published: Published::default(),
+            full: Vec::new(),
+        }
+    }
+}
+
+/// The progress of a pass.
+struct Pass<T> {
+    /// The numbers of the subscribers that are left. Later ones have subscribed after the publish.
+    numbers: std::ops::Range<u64>,
+    offered: Offered<T>,
+}
+
+/// A pass in the queue of its topic, with what another publisher needs to advance it.
+pub(super) struct QueuedPass<T> {
+    pass: Pass<T>,
+    message: T,
+    span: Span,
+    /// A panic of the user's code, which belongs to the publisher of this message.
+    panic: Option<Box<dyn Any + Send>>,
+}
+
+impl<T: Clone + Send + 'static> Pass<T> {
+    /// Offers the message to about `count` further subscribers, or to all that are left.
+    fn advance(&mut self, topic: &Topic<T>, message: &T, count: usize) {
+        let mut visited = 0;
+        while visited < count && !self.numbers.is_empty() {
+            let page = topic
+                .inner
+                .subscribers
+                .locked()
+                .page_from(self.numbers.start);
+            let Some((page, next_number)) = page else {
+                self.numbers.start = self.numbers.end;
+                return;
+            };
+
+            let end = self.numbers.end;
+            for subscriber in page.iter().take_while(|subscriber| subscriber.number < end) {
+                self.offer(topic, subscriber, message.clone());
+            }
+            visited += page.len();
+            self.numbers.start = next_number;
+        }
+    }
+
+    fn offer(&mut self, topic: &Topic<T>, subscriber: &Subscriber<T>, message: T) {
+        let Offered { published, full } = &mut self.offered;
+        match (subscriber.recipient.try_tell(message), subscriber.slow) {
+            (Ok(()), _) => published.delivered += 1,
+            (Err(TellError::Full(())), SlowSubscriber::Wait) => full.push(subscriber.clone()),
+            // A subscriber that is gone never returns. A stopped one may be started again, so it
+            // stays subscribed and only misses this message.
+            (Err(TellError::Gone(())), _)
+            | (Err(TellError::Full(())), SlowSubscriber::Unsubscribe) => {
+                topic.inner.remove(subscriber);
+                published.unsubscribed += 1;
+                topic.miss(subscriber);
+            }
+            (Err(TellError::Full(()) | TellError::TooHeavy(()) | TellError::Stopped(())), _) => {
+                published.missed += 1;
+                topic.miss(subscriber);
+            }
+        }
+    }
+}
+
+impl<T: Clone + Send + 'static> QueuedPass<T> {
+    fn advance(&mut self, topic: &Topic<T>, count: usize) {
+        let _entered = self.span.enter();
+        let advance = || self.pass.advance(topic, &self.message, count);
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(advance)) {
+            self.panic = Some(panic);
+            self.pass.numbers = 0..0;
+        }
+    }
+
+    fn is_finished(&self) -> bool {
+        self.pass.numbers.is_empty()
+    }
+}
+
+/// The publisher's hold on its queued pass. Dropping it finishes the pass without yielding.
+pub(super) struct Sliced<'a, T: Clone + Send + 'static> {
+    topic: &'a Topic<T>,
+    own: Arc<Mutex<QueuedPass<T>>>,
+}
+
+/// A pass that has begun.
+pub(super) enum Offer<'a, T: Clone + Send + 'static> {
+    Finished(Offered<T>),
+    Sliced(Sliced<'a, T>),
+}
+
+impl<T: Clone + Send + 'static> Topic<T> {
+    /// Begins to offer a message to the present subscribers.
+    pub(super) fn offer(&self, message: &T) -> Offer<'_, T> {
+        let subscribers = self.inner.subscribers.locked();
+        let is_small = subscribers.count() <= WHOLE_MAX;
+        let mut pass = Pass {
+            numbers: 0..subscribers.next_number(),
+            offered: Offered::default(),
+        };
+        drop(subscribers);
+
+        if is_small && self.inner.passes.locked().is_empty() {
+            pass.advance(self, message, usize::MAX);
+            return Offer::Finished(pass.offered);
+        }
+        let own = Arc::new(Mutex::new(QueuedPass {
+            pass,
+            message: message.clone(),
+            span: Span::current(),
+            panic: None,
+        }));
+        self.inner.passes.locked().push_back(own.clone());
+        Offer::Sliced(Sliced { topic: self, own })
+    }
+
+    /// Advances the oldest pass by a slice. Returns `false` if there is none, or if another
+    /// publisher is advancing it.
+    fn advance_oldest(&self) -> bool {
+        let Some(oldest) = self.inner.passes.locked().front().cloned() else {
+            return false;
+        };
+        let Some(mut pass) = oldest.try_locked() else {
+            return false;
+        };
+        pass.advance(self, SLICE);
+
+        let mut passes = self.inner.passes.locked();
+        if pass.is_finished()
+            && passes
+                .front()
+                .is_some_and(|first| Arc::ptr_eq(first, &oldest))
+        {
+            passes.pop_front();
+        }
+        true
+    }
+}
+
+impl<T: Clone + Send + 'static> Sliced<'_, T> {
+    pub(super) async fn finish(self) -> Offered<T> {
+        loop {
+            self.topic.advance_oldest();
+            if self.own.try_locked().is_some_and(|own| own.is_finished()) {
+                break;
+            }
+            YieldNow::default().await;
+        }
+
+        let mut own = self.own.locked();
+        let offered = std::mem::take(&mut own.pass.offered);
+        let panic = own.panic.take();
+        drop(own);
+        panic.map_or(offered, |panic| resume_unwind(panic))
+    }
+}
+
+impl<T: Clone + Send + 'static> Drop for Sliced<'_, T> {
+    fn drop(&mut self) {
+        while !self.own.locked().is_finished() {
+            // A publisher that runs at this very moment has no order with this one.
+            if !self.topic.advance_oldest() {
+                self.own.locked().advance(self.topic, usize::MAX);
+            }
+        }
+    }
+}

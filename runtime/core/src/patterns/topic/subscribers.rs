@@ -1,0 +1,130 @@
+//! The subscribers of a topic, in the order in which they subscribed.
+//!
+//! They are stored in pages that are copied on write. A publish takes one page at a time and reads
+//! it without a lock, because it runs the user's code. Neither a publish nor a change copies more
+//! than a page.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use tokio::sync::Notify;
+
+use super::SlowSubscriber;
+use crate::actor::recipient::Recipient;
+
+/// The number of consecutive subscriber numbers in a page.
+pub(super) const PAGE: u64 = 56;
+
+/// With fewer subscribers than this, `remove_gone` does nothing.
+const FEW: usize = 4;
+
+pub(super) type Page<T> = Arc<Vec<Subscriber<T>>>;
+
+pub(super) struct Subscriber<T> {
+    pub(super) number: u64,
+    pub(super) recipient: Recipient<T>,
+    pub(super) slow: SlowSubscriber,
+    pub(super) status: Arc<Status>,
+}
+
+/// What a subscription reads.
+#[derive(Default)]
+pub(super) struct Status {
+    pub(super) missed: AtomicU64,
+    pub(super) ended: Notify,
+}
+
+impl<T> Clone for Subscriber<T> {
+    fn clone(&self) -> Self {
+        Self {
+            recipient: self.recipient.clone(),
+            status: self.status.clone(),
+            ..*self
+        }
+    }
+}
+
+pub(super) struct Subscribers<T> {
+    /// No page is empty.
+    pages: BTreeMap<u64, Page<T>>,
+    count: usize,
+    next_number: u64,
+    /// The number of subscribers at which ended ones are next removed.
+    looked_through_at: usize,
+}
+
+impl<T> Subscribers<T> {
+    pub(super) fn new() -> Self {
+        Self {
+            pages: BTreeMap::new(),
+            count: 0,
+            next_number: 0,
+            looked_through_at: FEW,
+        }
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.count
+    }
+
+    /// Returns the number that the next subscriber gets.
+    pub(super) fn next_number(&self) -> u64 {
+        self.next_number
+    }
+
+    pub(super) fn add(&mut self, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscriber<T> {
+        let subscriber = Subscriber {
+            number: self.next_number,
+            recipient,
+            slow,
+            status: Arc::default(),
+        };
+        self.next_number += 1;
+        self.count += 1;
+        let page = self.pages.entry(subscriber.number / PAGE).or_default();
+        Arc::make_mut(page).push(subscriber.clone());
+        subscriber
+    }
+
+    /// Removes a subscriber. It may be the last reference, so drop it after the lock.
+    pub(super) fn remove(&mut self, number: u64) -> Option<Subscriber<T>> {
+        let page = self.pages.get_mut(&(number / PAGE))?;
+        let position = page
+            .binary_search_by_key(&number, |other| other.number)
+            .ok()?;
+        let removed = Arc::make_mut(page).remove(position);
+        if page.is_empty() {
+            self.pages.remove(&(number / PAGE));
+        }
+        self.count -= 1;
+        Some(removed)
+    }
+
+    /// Returns the first page from the one with this number, and the first number after that page.
+    pub(super) fn page_from(&self, number: u64) -> Option<(Page<T>, u64)> {
+        let (index, page) = self.pages.range(number / PAGE..).next()?;
+        Some((page.clone(), (index + 1) * PAGE))
+    }
+}
+
+impl<T: Send + 'static> Subscribers<T> {
+    /// Removes the subscribers that are gone, whenever the count has doubled since the last time.
+    pub(super) fn remove_gone(&mut self) -> Vec<Subscriber<T>> {
+        if self.count < self.looked_through_at {
+            return Vec::new();
+        }
+        let all = self.pages.values().flat_map(|page| page.iter());
+        let gone = all.filter(|subscriber| subscriber.recipient.is_gone());
+        let numbers: Vec<_> = gone.map(|subscriber| subscriber.number).collect();
+
+        // From the back, fewer subscribers of a page have to move.
+        let removed = numbers
+            .iter()
+            .rev()
+            .filter_map(|number| self.remove(*number));
+        let removed = removed.collect();
+        self.looked_through_at = 2 * self.count + FEW;
+        removed
+    }
+}

@@ -1,0 +1,150 @@
+//! A message for thousands of subscribers or workers: its slices, its order and its cancellation.
+
+use std::pin::pin;
+use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::{FutureExt, poll};
+use treewarden_runtime::{
+    Deliver, Recipient, RecipientTell, SlowSubscriber, System, TellError, Topic,
+};
+
+const SUBSCRIBERS: usize = 5000;
+/// A message whose delivery panics.
+const POISON: char = '!';
+
+/// Each delivery, as the subscriber's number and the message.
+type Log = Arc<Mutex<Vec<(usize, char)>>>;
+
+struct Logged(usize, Log);
+
+impl Deliver<char> for Logged {
+    fn try_deliver(&self, message: char) -> Result<(), TellError<()>> {
+        assert!(message != POISON || self.0 < SUBSCRIBERS / 2, "poisoned");
+        self.1.lock().unwrap().push((self.0, message));
+        Ok(())
+    }
+
+    fn deliver(&self, _: char) -> RecipientTell<'_> {
+        unreachable!("it is never full")
+    }
+
+    fn path(&self) -> Arc<str> {
+        "logged".into()
+    }
+}
+
+fn large_topic() -> (Topic<char>, Log) {
+    let topic = System::new("test").topic("news").unwrap();
+    let log = Log::default();
+    for number in 0..SUBSCRIBERS {
+        let recipient = Recipient::of(Logged(number, log.clone()));
+        topic.subscribe(recipient, SlowSubscriber::Wait);
+    }
+    (topic, log)
+}
+
+/// Asserts that each message has reached all subscribers in their order, before the next message.
+#[track_caller]
+fn assert_delivered(log: &Log, messages: &str) {
+    let to_all = |message| (0..SUBSCRIBERS).map(move |number| (number, message));
+    let expected: Vec<_> = messages.chars().flat_map(to_all).collect();
+    assert!(*log.lock().unwrap() == expected);
+}
+
+#[tokio::test]
+async fn large_publish_yields_between_slices() {
+    let (topic, log) = large_topic();
+    let mut publish = pin!(topic.publish('a'));
+    let mut delivered = 0;
+    loop {
+        let is_done = poll!(&mut publish).is_ready();
+        let before = std::mem::replace(&mut delivered, log.lock().unwrap().len());
+        assert!(delivered - before <= 128, "{} at once", delivered - before);
+        if is_done {
+            break;
+        }
+    }
+    assert_delivered(&log, "a");
+}
+
+/// Polls a publish until it has delivered its message to some subscribers.
+async fn begin(publish: &mut (impl Future + Unpin), log: &Log) {
+    while log.lock().unwrap().is_empty() {
+        assert!(poll!(&mut *publish).is_pending());
+    }
+}
+
+#[tokio::test]
+async fn dropped_publish_reaches_all_subscribers_with_capacity() {
+    let (topic, log) = large_topic();
+    let mut publish = Box::pin(topic.publish('a'));
+    begin(&mut publish, &log).await;
+    drop(publish);
+    assert_delivered(&log, "a");
+}
+
+#[tokio::test]
+async fn publish_neither_overtakes_nor_waits_for_an_unpolled_one() {
+    let (topic, log) = large_topic();
+    let mut first = Box::pin(topic.publish('a'));
+    begin(&mut first, &log).await;
+    assert_eq!(topic.publish('b').await.delivered, SUBSCRIBERS);
+    assert_delivered(&log, "ab");
+    assert_eq!(first.await.delivered, SUBSCRIBERS);
+}
+
+#[tokio::test]
+async fn subscriber_that_joins_between_slices_gets_only_later_messages() {
+    let (topic, log) = large_topic();
+    let mut publish = Box::pin(topic.publish('a'));
+    begin(&mut publish, &log).await;
+    let late = Recipient::of(Logged(SUBSCRIBERS, log.clone()));
+    topic.subscribe(late, SlowSubscriber::Wait);
+    publish.await;
+    assert_delivered(&log, "a");
+}
+
+#[tokio::test]
+async fn panic_in_a_delivery_reaches_only_the_publisher_of_that_message() {
+    let (topic, log) = large_topic();
+    let mut poisoned = Box::pin(topic.publish(POISON));
+    begin(&mut poisoned, &log).await;
+    assert_eq!(topic.publish('b').await.delivered, SUBSCRIBERS);
+    let poisoned = std::panic::AssertUnwindSafe(poisoned);
+    assert!(poisoned.catch_unwind().await.is_err());
+}
+
+/// A subscriber that is full for some time, and counts the polls of its tell.
+struct FullFor(Duration, Arc<AtomicUsize>);
+
+impl Deliver<char> for FullFor {
+    fn try_deliver(&self, _: char) -> Result<(), TellError<()>> {
+        Err(TellError::Full(()))
+    }
+
+    fn deliver(&self, _: char) -> RecipientTell<'_> {
+        let mut sleep = Box::pin(tokio::time::sleep(self.0));
+        Box::pin(std::future::poll_fn(move |cx| {
+            self.1.fetch_add(1, SeqCst);
+            sleep.as_mut().poll(cx).map(Ok)
+        }))
+    }
+
+    fn path(&self) -> Arc<str> {
+        "full".into()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn full_subscriber_is_polled_only_when_it_is_woken() {
+    let topic = System::new("test").topic("news").unwrap();
+    let polls = Arc::<AtomicUsize>::default();
+    for millis in 1..=500 {
+        let subscriber = FullFor(Duration::from_millis(millis), polls.clone());
+        topic.subscribe(Recipient::of(subscriber), SlowSubscriber::Wait);
+    }
+    assert_eq!(topic.publish('a').await.delivered, 500);
+    assert_eq!(polls.load(SeqCst), 2 * 500);
+}
