@@ -34,6 +34,7 @@ mod shutdown;
 mod siblings;
 #[cfg(all(unix, feature = "signal"))]
 mod signal;
+mod slices;
 mod spawn;
 mod spawn_shutdown;
 mod stop_order;

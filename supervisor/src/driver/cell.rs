@@ -29,9 +29,8 @@ use crate::machine::{
     AdminError, Answer, ChildKey, Exceeded, Machine, Report, Request, Restart, Strategy,
 };
 use crate::spawn::GracePeriod;
-use crate::spec::Found;
-use crate::spec::Supervisor;
 use crate::spec::tuning::tuned;
+use crate::spec::{Child, Found, Supervisor};
 use crate::tree::Tree;
 
 /// The runbook names this target, so it does not follow the path of the module.
@@ -73,6 +72,8 @@ pub(crate) struct SupervisorCell {
     pub(crate) above: Weak<SupervisorCell>,
     /// The incarnation number that the parent assigned.
     incarnation: AtomicU64,
+    /// The latest number in the path of a dynamic or spawned child.
+    last_number: AtomicU64,
     /// The registration with the system. It is set only while a root is running.
     attachment: Mutex<Option<RootAttachment>>,
     /// The number of handler budget overruns among the children. It is atomic because the watchdog
@@ -142,6 +143,7 @@ impl SupervisorCell {
             parent,
             above,
             incarnation: AtomicU64::new(0),
+            last_number: AtomicU64::new(0),
             attachment: Mutex::new(None),
             overruns: AtomicU64::new(0),
             grace: Mutex::default(),
@@ -172,6 +174,27 @@ impl SupervisorCell {
 
     pub(crate) fn path_of(&self, id: &str) -> Arc<str> {
         format!("{}/{id}", self.path).into()
+    }
+
+    /// Returns a new number for the path of a child, from 1 upward.
+    pub(crate) fn next_number(&self) -> u64 {
+        self.last_number.fetch_add(1, Ordering::Relaxed) + 1
+    }
+
+    /// Builds a child that a call adds, with its configured overrides. This is a large part of a
+    /// start, so the caller does it, without the lock.
+    pub(crate) fn build_added(&self, child: &mut Child) -> Result<ChildEntry, CallError> {
+        if self.has_ended() {
+            return Err(AdminError::ShuttingDown);
+        }
+        if let Some(tune) = self.log.tune() {
+            tune.child(&self.path_of(&child.spec.id), child);
+        }
+
+        // The caller may be on another runtime or on a plain thread.
+        let _runtime = self.runtime.enter();
+        ChildEntry::build(self, child, &ChildSite::new(self, None))
+            .map_err(|failure| AdminError::StartFailed(ExitReason::Failed(failure)))
     }
 
     /// Returns the last part of `path`, if it is directly below this supervisor.
@@ -327,15 +350,7 @@ impl SupervisorCell {
     /// Sends a message that has no reply. Drops it and returns `false` if the supervisor has
     /// exited.
     pub(crate) fn post(&self, message: Message) -> bool {
-        // Check and send under the lock, as `ask_for` does. A rejected message is dropped after the
-        // lock is released.
-        let core = self.core.locked();
-        if core.is_running() {
-            self.inbox.send(message);
-            return true;
-        }
-        drop(core);
-        false
+        self.inbox.send_if_open(message)
     }
 
     pub(crate) async fn call(&self, request: Request<ChildEntry>) -> Result<Answer, CallError> {
@@ -356,18 +371,16 @@ impl SupervisorCell {
         let (reply, answer) = oneshot::channel();
         let message = message(reply);
         let left = match message {
-            Message::StartChild { .. } => crate::driver::shell::try_handle_inline(self, message),
+            Message::Call {
+                request: Request::StartChild { .. },
+                ..
+            } => crate::driver::shell::try_handle_inline(self, message),
             // Other requests go through the inbox. This gives a child a chance to begin a message
             // that was just sent to it before a stop command overtakes that message.
             _ => Some(message),
         };
-        if let Some(message) = left {
-            // Hold the lock, so that no call enters the inbox of a supervisor that has just exited.
-            let core = self.core.locked();
-            if !core.is_running() {
-                return Err(AdminError::ShuttingDown);
-            }
-            self.inbox.send(message);
+        if left.is_some_and(|message| !self.post(message)) {
+            return Err(AdminError::ShuttingDown);
         }
         answer.await.unwrap_or(Err(AdminError::ShuttingDown))
     }

@@ -16,15 +16,40 @@ const SPARE: usize = 64;
 /// earlier messages have been handled.
 #[derive(Default)]
 pub(crate) struct Inbox {
-    waiting: Mutex<VecDeque<Message>>,
+    queue: Mutex<Queue>,
     /// Wakes the supervisor's task.
     task: Notify,
 }
 
+#[derive(Default)]
+struct Queue {
+    waiting: VecDeque<Message>,
+    /// Whether the supervisor is running, so that it will handle or drop each message.
+    is_open: bool,
+}
+
 impl Inbox {
     pub(crate) fn send(&self, message: Message) {
-        self.waiting.locked().push_back(message);
+        self.queue.locked().waiting.push_back(message);
         self.wake();
+    }
+
+    /// Sends a message if the supervisor is running. Otherwise drops it, and returns `false`.
+    pub(crate) fn send_if_open(&self, message: Message) -> bool {
+        let mut queue = self.queue.locked();
+        if !queue.is_open {
+            // A destructor may run user code, so the lock is released first.
+            drop(queue);
+            return false;
+        }
+        queue.waiting.push_back(message);
+        drop(queue);
+        self.wake();
+        true
+    }
+
+    pub(crate) fn set_open(&self, is_open: bool) {
+        self.queue.locked().is_open = is_open;
     }
 
     /// Wakes the supervisor's task.
@@ -38,7 +63,7 @@ impl Inbox {
     }
 
     pub(crate) fn next(&self) -> Option<Message> {
-        let mut waiting = self.waiting.locked();
+        let waiting = &mut self.queue.locked().waiting;
         let next = waiting.pop_front();
         if next.is_none() && waiting.capacity() > SPARE {
             *waiting = VecDeque::new();
@@ -46,14 +71,18 @@ impl Inbox {
         next
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.queue.locked().waiting.len()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
-        self.waiting.locked().is_empty()
+        self.len() == 0
     }
 
     /// Drops all queued messages.
     pub(crate) fn clear(&self) {
         // Drop outside the lock, because a destructor may run user code.
-        let dropped = std::mem::take(&mut *self.waiting.locked());
+        let dropped = std::mem::take(&mut self.queue.locked().waiting);
         drop(dropped);
     }
 }

@@ -9,6 +9,8 @@
 //!   ([`handle_inline`]), so a crash and the restart need no task switch. A caller that starts a
 //!   child avoids a task switch in the same way. Both do so only if the lock is free and the inbox
 //!   is empty, so all messages are handled in a single order.
+//! - A stop of many children takes many turns, between which the task yields. No message is handled
+//!   until all commands of the previous one have been executed.
 //! - The inbox is unbounded. It needs no bound, because a child has at most two events in flight
 //!   and a caller has one call.
 //! - Commands are sent to children with the core locked. They only wake tasks, so any response goes
@@ -30,7 +32,7 @@ use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
-use treewarden_runtime::plumbing::contain;
+use treewarden_runtime::plumbing::{YieldNow, contain, merge_freed_blocks};
 
 use super::SupervisorCell;
 use super::cell::State;
@@ -53,6 +55,7 @@ pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
     cell.system
         .spawn_named_task(&cell.runtime, &cell.path, async move {
             let end = incarnation.run().await;
+            incarnation.remove_finished_children().await;
             incarnation.finish(end);
         });
 }
@@ -100,19 +103,42 @@ impl Incarnation {
             }
             // Yield to the scheduler eventually, even if the task is woken continuously.
             consume_budget().await;
-            let mut core = cell.core.locked();
-            let mut end = None;
-            core.guarded(cell, |core| {
-                core.take_turn(cell);
-                end = core.end(cell);
-            });
-            match (&core.crash, end) {
-                (Some(panic), end) if end.is_some() || core.is_broken => {
-                    cell.fail_health();
-                    return End::of(ExitReason::Panicked(panic.clone()));
+
+            let mut has_work_left = false;
+            {
+                let mut core = cell.core.locked();
+                let mut end = None;
+                core.guarded(cell, |core| {
+                    has_work_left = core.take_turn(cell);
+                    end = core.end(cell);
+                    has_work_left |= core.has_unwoken_futures();
+                });
+                match (&core.crash, end) {
+                    (Some(panic), end) if end.is_some() || core.is_broken => {
+                        cell.fail_health();
+                        return End::of(ExitReason::Panicked(panic.clone()));
+                    }
+                    (_, Some(end)) => return end,
+                    (_, None) => next_timer = core.sleep(),
                 }
-                (_, Some(end)) => return end,
-                (_, None) => next_timer = core.sleep(),
+            }
+            if has_work_left {
+                cell.inbox.wake();
+                between_slices().await;
+            }
+        }
+    }
+
+    /// Removes the children that will not start again, in batches. Otherwise the parent would have
+    /// to remove all of them at once, under its lock.
+    async fn remove_finished_children(&self) {
+        let Some(cell) = &self.cell else { return };
+        let mut next = cell.core.locked().first_to_remove();
+        while let Some(first) = next {
+            // After a crash this may panic too, and the exit must still be announced.
+            next = contain(|| cell.core.locked().remove_finished(cell, first)).unwrap_or(None);
+            if next.is_some() {
+                between_slices().await;
             }
         }
     }
@@ -137,6 +163,13 @@ impl Drop for Incarnation {
     fn drop(&mut self) {
         self.finish(End::of(ExitReason::Killed));
     }
+}
+
+/// Lets the tasks that a slice has woken run. Tokio's `yield_now` would resume before they have,
+/// so they would pile up and delay the tasks behind them.
+async fn between_slices() {
+    merge_freed_blocks();
+    YieldNow::default().await;
 }
 
 async fn sleep_until(at: Option<Instant>) {

@@ -40,14 +40,10 @@ pub(crate) struct ChildSite<'a> {
 }
 
 impl<'a> ChildSite<'a> {
-    pub(crate) fn new(
-        cell: &'a SupervisorCell,
-        core: &'a Core,
-        built: Option<Building<'a>>,
-    ) -> Self {
+    pub(crate) fn new(cell: &'a SupervisorCell, view: Option<View<'a>>) -> Self {
         ChildSite {
             supervisor: &cell.myself,
-            view: built.map(|building| View(Seen::Built(building, core))),
+            view,
         }
     }
 
@@ -56,7 +52,12 @@ impl<'a> ChildSite<'a> {
     }
 }
 
-impl View<'_> {
+impl<'a> View<'a> {
+    /// Returns the view from a child that is being built together with its tree.
+    pub(crate) fn of_built(building: Building<'a>, core: &'a Core) -> Self {
+        View(Seen::Built(building, core))
+    }
+
     /// Returns whether the view reaches the root. That of a subtree which is added to a running
     /// tree ends at that subtree, because its ancestors cannot be locked from there.
     pub(crate) fn is_complete(&self) -> bool {

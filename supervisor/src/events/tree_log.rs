@@ -2,7 +2,7 @@
 //! reports. All supervisors of a tree share this state, so it also holds their configuration
 //! overrides.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
@@ -47,8 +47,9 @@ struct ShutdownRecord {
     /// The duration, once the shutdown is complete.
     took: Option<Duration>,
     stalled: Vec<Stall>,
-    /// The children in `stalled` that have not exited yet.
-    overdue: HashSet<Arc<str>>,
+    /// The children in `stalled` that have not exited yet, each with its position there. A hash
+    /// table would hold up the supervisor whenever it grows.
+    overdue: BTreeMap<Arc<str>, usize>,
     ended_badly: Vec<(Arc<str>, ExitReason)>,
     gave_up: Vec<(Arc<str>, Exceeded)>,
     dropped: Vec<Arc<str>>,
@@ -59,13 +60,16 @@ impl ShutdownRecord {
     fn note(&mut self, event: &TreeEvent) {
         match &event.report {
             // Intake that was killed at its deadline can miss a second one before it has exited.
-            Report::Stalled { .. } if !self.overdue.insert(event.path.clone()) => {}
-            Report::Stalled { waited, .. } => self.stalled.push(Stall {
-                path: event.path.clone(),
-                waited: *waited,
-                handling: None,
-                reason: None,
-            }),
+            Report::Stalled { .. } if self.overdue.contains_key(&event.path) => {}
+            Report::Stalled { waited, .. } => {
+                self.overdue.insert(event.path.clone(), self.stalled.len());
+                self.stalled.push(Stall {
+                    path: event.path.clone(),
+                    waited: *waited,
+                    handling: None,
+                    reason: None,
+                });
+            }
             Report::StoppedBadly { reason, .. } => {
                 let had_stalled = self.end_stall(&event.path, reason, event.suspect.as_ref());
                 let ended_badly = (!had_stalled).then(|| (event.path.clone(), reason.clone()));
@@ -86,11 +90,10 @@ impl ShutdownRecord {
         reason: &ExitReason,
         suspect: Option<&Suspect>,
     ) -> bool {
-        self.overdue.remove(path);
-        let is_it = |stall: &&mut Stall| stall.path == *path && stall.reason.is_none();
-        let Some(stall) = self.stalled.iter_mut().rev().find(is_it) else {
+        let Some(position) = self.overdue.remove(path) else {
             return false;
         };
+        let stall = &mut self.stalled[position];
         stall.reason = Some(reason.clone());
         stall.handling = suspect.map(|suspect| suspect.label);
         true
@@ -179,7 +182,7 @@ impl TreeLog {
                 since: Instant::now(),
                 took: None,
                 stalled: Vec::new(),
-                overdue: HashSet::new(),
+                overdue: BTreeMap::new(),
                 ended_badly: Vec::new(),
                 gave_up: Vec::new(),
                 dropped: Vec::new(),

@@ -43,11 +43,11 @@ impl<H, R: Reason> Machine<H, R> {
         }
 
         // A child may depend only on siblings that start before it.
-        let mut listed = HashSet::with_capacity(specs.len());
-        for (index, spec) in specs.iter().enumerate() {
+        let mut earlier = HashSet::<&str>::with_capacity(specs.len());
+        for spec in specs {
             spec.check(flags.auto_shutdown)?;
-            spec.check_needs(|id| specs[..index].iter().any(|before| *before.id == *id))?;
-            if !listed.insert(&spec.id) && !is_dynamic(&flags) {
+            spec.check_needs(|id| earlier.contains(id))?;
+            if !earlier.insert(&spec.id) && !is_dynamic(&flags) {
                 return Err(SpecError::DuplicateId {
                     id: spec.id.clone(),
                 });
@@ -58,18 +58,15 @@ impl<H, R: Reason> Machine<H, R> {
             .children
             .iter_in_start_order()
             .map(|(_, child)| &child.spec)
-            .filter(|spec| !listed.contains(&spec.id))
+            .filter(|spec| !earlier.contains(&*spec.id))
             .cloned()
             .collect();
-        for (index, spec) in kept.iter().enumerate() {
+        for spec in &kept {
             spec.check(flags.auto_shutdown)?;
 
             // Unlisted children start after all listed ones, so they may depend on any of those.
-            let is_before = |other: &ChildSpec, id: &str| *other.id == *id;
-            spec.check_needs(|id| {
-                specs.iter().any(|spec| is_before(spec, id))
-                    || kept[..index].iter().any(|spec| is_before(spec, id))
-            })?;
+            spec.check_needs(|id| earlier.contains(id))?;
+            earlier.insert(&spec.id);
         }
 
         let mut outcome = Changed {

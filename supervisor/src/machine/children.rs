@@ -252,6 +252,7 @@ pub(crate) struct Children<H, R> {
     supervisors: usize,
     active: usize,
     significant_present: usize,
+    significant_awaiting: usize,
     /// The children that may have changed since the [invariants](super::invariants) were last
     /// checked. `changed_since_idle` holds those to check again when the supervisor is idle.
     #[cfg(debug_assertions)]
@@ -274,6 +275,7 @@ impl<H, R> Children<H, R> {
             supervisors: 0,
             active: 0,
             significant_present: 0,
+            significant_awaiting: 0,
             #[cfg(debug_assertions)]
             changed: Vec::new(),
             #[cfg(debug_assertions)]
@@ -293,6 +295,11 @@ impl<H, R> Children<H, R> {
     /// Returns the number of significant children that are running or about to restart.
     pub(crate) fn significant_present(&self) -> usize {
         self.significant_present
+    }
+
+    /// Returns the number of significant children that wait for their group to restart.
+    pub(crate) fn significant_awaiting(&self) -> usize {
+        self.significant_awaiting
     }
 
     pub(crate) fn counts(&self) -> ChildCounts {
@@ -444,6 +451,11 @@ impl<H, R> Children<H, R> {
                 present(before),
                 present(status),
             );
+            count(
+                &mut self.significant_awaiting,
+                before == Status::AwaitingGroup,
+                status == Status::AwaitingGroup,
+            );
         }
     }
 
@@ -459,16 +471,18 @@ impl<H, R> Children<H, R> {
         let Some(child) = self.get_mut(key) else {
             return;
         };
-        let is_present = !child.status.is_without_instance();
+        let status = child.status;
         let before = std::mem::replace(&mut child.spec, Arc::new(spec));
         let role = child.spec.role;
         let significant = child.spec.significant;
         let is_supervisor = |role| usize::from(role == ChildRole::Supervisor);
         self.supervisors = self.supervisors + is_supervisor(role) - is_supervisor(before.role);
-        if is_present {
-            self.significant_present = self.significant_present + usize::from(significant)
-                - usize::from(before.significant);
-        }
+        let total = match status {
+            Status::Stopped => return,
+            Status::AwaitingGroup => &mut self.significant_awaiting,
+            _ => &mut self.significant_present,
+        };
+        *total = *total + usize::from(significant) - usize::from(before.significant);
     }
 
     pub(crate) fn first(&self) -> Option<ChildKey> {

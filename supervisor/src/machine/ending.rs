@@ -1,14 +1,12 @@
 //! Shuts the supervisor down. Children stop sequentially in reverse start order, or concurrently
-//! (dynamic and identical children), or are all killed.
+//! (dynamic and identical children), or are all killed. `together` has the last two.
 
 use std::time::Duration;
 
 use super::draining::DrainCommand;
 use super::stopping::Stopping;
-use super::supervisor::{Activity, DeadlinePurpose};
-use super::{
-    AdminError, ChildKey, Command, ExitCause, Machine, Reason, Shutdown, Status, Strategy,
-};
+use super::supervisor::Activity;
+use super::{AdminError, ChildKey, Command, ExitCause, Machine, Reason, Status, Strategy};
 
 impl<H, R: Reason> Machine<H, R> {
     /// Starts a graceful shutdown and abandons the current activity. A child that is currently
@@ -116,68 +114,6 @@ impl<H, R: Reason> Machine<H, R> {
         self.end(cause);
     }
 
-    /// Stops all children concurrently, with the longest of their timeouts as the deadline (OTP:
-    /// `terminate_dynamic_children/1`). A child with its own deadline is killed earlier.
-    fn stop_together(&mut self, cause: ExitCause<R>, now: Duration) {
-        self.clear_deadline();
-        let mut left = 0;
-        // Intake that has stopped already still counts for the shared deadline.
-        let mut longest = Some(self.longest_timeout).filter(|longest| !longest.is_zero());
-        let mut shortest_own = Duration::MAX;
-        let mut next = self.children.first();
-
-        while let Some(key) = next {
-            next = self.children.later(key);
-            let Some(child) = self.visit(key) else {
-                continue;
-            };
-            let status = child.status();
-            let shutdown = child.spec.shutdown;
-            let own_timeout = child.spec.timeout_together(Duration::MAX);
-            let restart_after = self.restart_after_end(key, &cause);
-            if !status.is_live() {
-                // For a child that is not live, `stop` only reports an unhandled exit or cancels a
-                // backoff.
-                self.stop(key, restart_after, now);
-                self.children.set_status(key, Status::Stopped);
-                continue;
-            }
-
-            // A child that is stopping already gets no second command, but is awaited like the
-            // others.
-            left += 1;
-            shortest_own = shortest_own.min(own_timeout.unwrap_or(Duration::MAX));
-            if let Shutdown::Timeout(after) = shutdown {
-                longest = Some(longest.map_or(after, |longest| longest.max(after)));
-            }
-            match status {
-                Status::Stopping => self.tell_own_restart(key, restart_after),
-                _ => self.order_to_end(key, restart_after),
-            }
-        }
-
-        // The one timer is set for the earliest deadline. `overdue_together` sets the later ones.
-        match longest {
-            Some(longest) if left > 0 => {
-                self.longest_timeout = longest;
-                self.set_deadline(DeadlinePurpose::Stop, longest.min(shortest_own), now);
-            }
-            // No child has a timeout, so each one was either killed or is awaited without a limit.
-            None if left > 0 => self.expect_end_of_killed(now),
-            _ => {}
-        }
-
-        self.activity = Activity::StopTogether { cause, left };
-        self.end_if_all_ended();
-    }
-
-    pub(super) fn end_if_all_ended(&mut self) {
-        if let Activity::StopTogether { left: 0, cause } = &self.activity {
-            let cause = cause.clone();
-            self.end(cause);
-        }
-    }
-
     /// Kills all children together.
     ///
     /// A kill also takes over a graceful shutdown that is in progress.
@@ -201,37 +137,31 @@ impl<H, R: Reason> Machine<H, R> {
         // For a kill, this only records the cause. No work in flight is awaited.
         self.begin_drain(cause.clone(), now);
         self.close_addresses_without_instance(&cause);
-
-        // Even a killed child is awaited, so that it cannot overlap with its next incarnation.
-        let mut left = 0;
-        let mut next = self.children.first();
-        while let Some(key) = next {
-            next = self.children.later(key);
-            let restart_after = self.restart_after_end(key, &cause);
-            if self
-                .visit(key)
-                .is_some_and(|child| child.status().is_live())
-            {
-                left += 1;
-                self.tell_own_restart(key, restart_after);
-                self.children.set_status(key, Status::Stopping);
-                self.kill(key);
-            } else {
-                // For a child that is not live, `stop` only reports an unhandled exit or cancels a
-                // backoff.
-                self.stop(key, restart_after, now);
-                self.children.set_status(key, Status::Stopped);
-            }
-        }
-
-        self.expect_end_of_killed(now);
-        self.activity = Activity::StopTogether { cause, left };
-        self.end_if_all_ended();
+        self.kill_together(now);
     }
 
     pub(super) fn end(&mut self, cause: ExitCause<R>) {
         self.clear_deadline();
         self.activity = Activity::Ended;
         self.command(Command::Exit(cause));
+    }
+
+    /// Removes the children of a supervisor that has exited, unless its next incarnation starts
+    /// them. It visits up to `count` children from `first`, and returns the next one.
+    pub(crate) fn remove_finished(
+        &mut self,
+        first: ChildKey,
+        count: usize,
+        is_last_incarnation: bool,
+    ) -> Option<ChildKey> {
+        let mut key = first;
+        for _ in 0..count {
+            let later = self.children.later(key);
+            if is_last_incarnation || !self.children.get(key)?.is_specified {
+                self.remove_child(key);
+            }
+            key = later?;
+        }
+        Some(key)
     }
 }

@@ -105,7 +105,8 @@ impl<H, R: Reason> Machine<H, R> {
         now: Duration,
         change: impl FnOnce(&mut ChildSpec),
     ) {
-        let child = self.children.get(key);
+        // A sweep stops every child, although it may not have reached this one yet.
+        let child = self.children.get(key).filter(|_| !self.is_sweeping());
         if let Some(child) = child.filter(|child| child.status() != Status::Stopping) {
             let mut spec = child.spec().clone();
             change(&mut spec);

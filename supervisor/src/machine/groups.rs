@@ -131,17 +131,24 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Returns the first child that awaits a group restart which will not reach it, because the
-    /// strategy or the start order has changed during a backoff.
-    pub(super) fn first_without_group(&self) -> Option<ChildKey> {
+    /// strategy or the start order has changed during a backoff. `previous` is the last result.
+    pub(super) fn next_without_group(&self, previous: Option<ChildKey>) -> Option<ChildKey> {
+        // Since the last search, only the start of `previous` can have led to a new group restart.
+        let previous = previous.filter(|key| self.children.get(*key).is_some());
+        let is_later_restart_excluded = previous.is_some();
+
         let mut first_awaiting = None;
-        for (key, child) in self.children.iter_in_start_order() {
-            match child.status() {
+        let mut next = previous.or(self.children.first());
+        while let Some(key) = next {
+            match self.children.get(key)?.status() {
+                Status::AwaitingGroup if is_later_restart_excluded => return Some(key),
                 Status::AwaitingGroup => first_awaiting = first_awaiting.or(Some(key)),
                 Status::Restarting if self.takes_siblings(key) => {
                     return first_awaiting.filter(|_| self.flags.strategy == Strategy::RestForOne);
                 }
                 _ => {}
             }
+            next = self.children.later(key);
         }
         first_awaiting
     }

@@ -23,6 +23,7 @@
 // - `restart`, `restarting`, `groups`: the policy ([`Restart::decide`]), its execution, and its
 //   effect on siblings.
 // - `starting`, `stopping`, `ending`: starting children, stopping one, and stopping all.
+// - `together`: stopping or killing all children concurrently.
 // - `settling`: leaving a child stopped, and the automatic shutdown that may follow.
 // - `draining`: the order of intake, work in flight and the other children in every stop.
 // - `needs`: restarts that wait for a child's dependencies.
@@ -65,6 +66,7 @@ mod starting;
 mod stopping;
 mod strategy;
 mod supervisor;
+mod together;
 
 pub use backoff::Backoff;
 pub use changing::Changed;

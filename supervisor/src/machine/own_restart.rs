@@ -19,6 +19,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Sets the restart type that applies when this supervisor exits. A root is never restarted, so
     /// it uses [`Restart::Temporary`]. The default is [`Restart::Permanent`].
     pub fn set_own_restart(&mut self, own_restart: Restart) {
+        self.finish_sweep();
         self.own_restart = own_restart;
         if let Some(cause) = self.exit_cause().cloned() {
             self.close_addresses_without_instance(&cause);

@@ -50,9 +50,6 @@ impl<H, R: Reason> Machine<H, R> {
         if !self.is_starting_group() {
             return present;
         }
-        let children = self.children.iter_in_start_order();
-        let awaiting = children
-            .filter(|(_, child)| child.spec.significant && child.status() == Status::AwaitingGroup);
-        present + awaiting.count()
+        present + self.children.significant_awaiting()
     }
 }

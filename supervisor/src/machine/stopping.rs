@@ -77,7 +77,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    pub(super) fn order_to_end(&mut self, key: ChildKey, restart_after: Restart) {
+    fn order_to_end(&mut self, key: ChildKey, restart_after: Restart) {
         self.tell_own_restart(key, restart_after);
         self.children.set_status(key, Status::Stopping);
         self.command_end(key);
@@ -125,14 +125,9 @@ impl<H, R: Reason> Machine<H, R> {
         let generation = child.generation;
 
         // A kill of the supervisor overrides each child's shutdown setting, so any reason is
-        // expected.
-        let is_killed_with_all = matches!(
-            self.activity,
-            Activity::StopTogether {
-                cause: ExitCause::Killed,
-                ..
-            }
-        );
+        // expected, unless the child had exited before.
+        let is_killed_with_all =
+            matches!(self.exit_cause(), Some(ExitCause::Killed)) && child.status() != Status::Ended;
 
         // A consumer may return before its turn, because its producer has released their channel.
         let has_lost_producer = self.has_released_child && child.status() == Status::Ended;

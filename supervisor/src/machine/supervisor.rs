@@ -12,6 +12,7 @@ use super::draining::{Drain, DrainCommand};
 use super::intensity::RestartLog;
 use super::needs::{Pause, Until};
 use super::renewal::Renewals;
+use super::together::Together;
 use super::{
     AdminError, Answer, CallId, Child, ChildCounts, ChildKey, ChildSpec, Command, Event, ExitCause,
     Flags, Reason, Report, Request, Restart, SpecError, Status, Strategy, Timer,
@@ -41,6 +42,7 @@ pub struct Machine<H, R> {
     removed: VecDeque<(ChildKey, Child<H, R>)>,
     pub(super) renewals: Renewals,
     pub(super) drain: Drain<R>,
+    pub(super) together: Together,
     /// The child and the generation whose failure has caused the latest group restart.
     pub(super) group_failure: Option<(ChildKey, u64)>,
     /// Whether a child has stopped permanently during the shutdown, and released its channels.
@@ -158,8 +160,11 @@ enum Message<H> {
         child: ChildKey,
         timer: Timer,
     },
-    /// Starts the next child that a change has left without its group restart.
-    Regroup,
+    /// Starts the next child that a change has left without its group restart. `previous` is the
+    /// child that was started before it.
+    Regroup {
+        previous: Option<ChildKey>,
+    },
     Looked {
         child: ChildKey,
         generation: u64,
@@ -187,6 +192,7 @@ impl<H, R: Reason> Machine<H, R> {
             removed: VecDeque::new(),
             renewals: Renewals::default(),
             drain: Drain::new(),
+            together: Together::default(),
             group_failure: None,
             has_released_child: false,
             inbox: VecDeque::new(),
@@ -375,6 +381,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Handles an event that occurred at `now`. Poll the commands afterwards.
     pub fn handle(&mut self, event: Event<H, R>, now: Duration) {
+        self.finish_sweep();
         match event {
             Event::Begin => {
                 if matches!(self.activity, Activity::NotBegun) {
@@ -448,7 +455,9 @@ impl<H, R: Reason> Machine<H, R> {
         }
         self.handle_inbox(now);
         #[cfg(debug_assertions)]
-        self.check_invariants();
+        if !self.is_sweeping() {
+            self.check_invariants();
+        }
     }
 
     /// Returns the next command, or `None` if there are no more until the next event.
@@ -464,6 +473,9 @@ impl<H, R: Reason> Machine<H, R> {
     /// Like `poll_command`, for a driver that has work in flight.
     #[inline(always)]
     pub(crate) fn poll_output(&mut self) -> Option<Output<H, R>> {
+        while self.commands.is_empty() && self.is_sweeping() {
+            self.advance_sweep();
+        }
         match self.commands.pop_front()? {
             Output::Command(command) => command
                 .try_map_handle(|Removed| Some(self.removed.pop_front()?.1.handle))
@@ -518,9 +530,10 @@ impl<H, R: Reason> Machine<H, R> {
                     }
                 }
                 Message::LookAtAge { child, timer } => self.look_at_age(child, timer, now),
-                Message::Regroup => {
-                    if let Some(child) = self.first_without_group() {
-                        self.inbox.push_front(Message::Regroup);
+                Message::Regroup { previous } => {
+                    if let Some(child) = self.next_without_group(previous) {
+                        let previous = Some(child);
+                        self.inbox.push_front(Message::Regroup { previous });
                         self.restart_alone(child, now);
                     }
                 }
@@ -575,7 +588,7 @@ impl<H, R: Reason> Machine<H, R> {
             next = self.children.later(key);
             self.review_intake(key, now);
         }
-        self.inbox.push_back(Message::Regroup);
+        self.inbox.push_back(Message::Regroup { previous: None });
         self.handle_inbox(now);
     }
 

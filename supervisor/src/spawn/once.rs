@@ -128,24 +128,32 @@ impl OneShot {
         self.state.locked().deadline()
     }
 
-    /// Changes the state, and makes the task read it.
-    fn order(&self, change: impl FnOnce(&mut State)) {
+    /// Changes the state, and returns the task that must be woken to read it.
+    fn change(&self, change: impl FnOnce(&mut State)) -> Option<Waker> {
         let mut state = self.state.locked();
         change(&mut state);
-        let task = state.task.take();
-        drop(state);
-        if let Some(task) = task {
+        state.task.take()
+    }
+
+    /// Changes the state, and makes the task read it.
+    fn order(&self, change: impl FnOnce(&mut State)) {
+        if let Some(task) = self.change(change) {
             task.wake();
         }
     }
 
-    /// Starts the future's shutdown timeout, unless it is running already.
-    pub(crate) fn stop(&self, now: Instant) {
-        self.order(|state| state.stopped_at = state.stopped_at.or(Some(now)));
+    /// Starts the future's shutdown timeout, unless it is running already. The caller wakes the task.
+    pub(crate) fn stop(&self, now: Instant) -> Option<Waker> {
+        self.change(|state| state.stopped_at = state.stopped_at.or(Some(now)))
+    }
+
+    /// Drops the future at its next await, once the caller has woken the task.
+    pub(crate) fn kill(&self) -> Option<Waker> {
+        self.change(|state| state.cut = Some(ExitReason::Killed))
     }
 
     /// Drops the future at its next await.
-    pub(crate) fn cut(&self, reason: ExitReason) {
+    pub(super) fn cut(&self, reason: ExitReason) {
         self.order(|state| state.cut = Some(reason));
     }
 
@@ -219,7 +227,7 @@ pub(super) fn start(
     // There is no number if the caller has rejected the future, or if the supervisor has exited or
     // takes no more work. A rejected future still needs `shared`, from which its handle reads the
     // reason.
-    let number = setting.as_ref().and_then(|_| core.admit_one_shot());
+    let number = setting.as_ref().and_then(|_| core.admit_one_shot(cell));
     let shared = Arc::new(OneShot {
         name,
         number: number.unwrap_or_default(),

@@ -18,7 +18,7 @@ pub use self::plan::{PhaseReport, PlanReport, ShutdownPlan};
 #[cfg(feature = "config")]
 pub(crate) use self::start::build;
 use crate::driver::SupervisorCell;
-use crate::driver::core::Message;
+use crate::driver::core::{ChildAddress, Message};
 use crate::error::{CallError, TreeFailed};
 use crate::events::report::{ShutdownReport, TreeEvent};
 use crate::machine::{
@@ -138,12 +138,26 @@ impl Tree {
     /// # }
     /// ```
     pub async fn start_child(&self, child: impl Into<Child>) -> Result<ChildHandle, CallError> {
-        let child = Box::new(child.into());
-        let answer = self
-            .cell
-            .ask(|reply| Message::StartChild { child, reply })
-            .await?;
-        self.handle_of(answer)
+        self.add(child.into()).await
+    }
+
+    async fn add(&self, mut child: Child) -> Result<ChildHandle, CallError> {
+        let handle = self.cell.build_added(&mut child)?;
+        let path = handle.path().clone();
+        let address = handle.address().filter(|_| !child.options.is_custom);
+
+        // A value in the blueprint must not outlive the child, which may exit during the call.
+        drop(child.blueprint);
+        let spec = Box::new(child.spec);
+        match self.cell.call(Request::StartChild { spec, handle }).await? {
+            Answer::Started(key) => Ok(ChildHandle {
+                key,
+                path,
+                address,
+                cell: self.cell.clone(),
+            }),
+            _ => Err(AdminError::Declined),
+        }
     }
 
     /// Stops a child according to its specification, and resolves when it has exited. A pending
@@ -267,6 +281,7 @@ impl Tree {
                 Ok(ChildHandle {
                     key,
                     path,
+                    address: None,
                     cell: self.cell.clone(),
                 })
             }
@@ -429,6 +444,8 @@ impl fmt::Debug for Tree {
 pub struct ChildHandle {
     key: ChildKey,
     path: Arc<str>,
+    /// Lets `actor` succeed without locking the supervisor.
+    address: Option<ChildAddress>,
     cell: Arc<SupervisorCell>,
 }
 
@@ -451,6 +468,9 @@ impl ChildHandle {
     ///
     /// Fails if the child was removed, is not an actor, or accepts another message type.
     pub fn actor<M: Send + 'static>(&self) -> Result<ActorRef<M>, LookupError> {
+        if let Some(actor) = self.address.as_ref().and_then(ChildAddress::reference) {
+            return Ok(actor);
+        }
         let found = self
             .cell
             .find_child(self.key)

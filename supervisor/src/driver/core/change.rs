@@ -6,8 +6,8 @@ use std::sync::atomic::Ordering;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 
-use super::Core;
-use crate::driver::SupervisorCell;
+use super::{ChildEntry, Core};
+use crate::driver::{ChildSite, SupervisorCell};
 use crate::error::CallError;
 use crate::machine::{AdminError, Changed, ChildKey, Strategy};
 use crate::spec::Child;
@@ -17,6 +17,7 @@ impl Core {
     /// Applies the pending changes, unless a child is being started or stopped.
     pub(super) fn make_changes(&mut self, cell: &SupervisorCell) {
         while self.machine.is_idle()
+            && !self.has_commands_left
             && let Some((supervisor, reply)) = self.changes.pop_front()
         {
             let changed = self.change(cell, *supervisor);
@@ -49,8 +50,7 @@ impl Core {
         if self.machine.flags().strategy != Strategy::Dynamic {
             for child in &children {
                 if self.machine.child_by_id(&child.spec.id).is_none() {
-                    // `None` means that the tree is already built.
-                    let entry = self.make(cell, child, None);
+                    let entry = ChildEntry::build(cell, child, &ChildSite::new(cell, None));
                     let entry = entry
                         .map_err(|failure| AdminError::StartFailed(ExitReason::Failed(failure)))?;
                     made.insert(child.spec.id.clone(), entry);

@@ -6,14 +6,13 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
-use treewarden_runtime::host::{Life, Observer};
+use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::plumbing::Contained;
-use treewarden_runtime::{Dispatcher, ExitReason, Failure, Panic, Suspect};
+use treewarden_runtime::{ActorRef, Dispatcher, ExitReason, Failure, Panic, Suspect};
 
 use super::numbers::number_in;
 use super::{Core, Message};
-use crate::driver::SupervisorCell;
-use crate::driver::{Building, ChildSite};
+use crate::driver::{ChildSite, SupervisorCell};
 use crate::events::report::TreeEvent;
 use crate::events::tree_log::TreeLog;
 use crate::machine::{ChildKey, ChildRole, NO_CHILD, Report, Strategy};
@@ -40,6 +39,63 @@ pub(crate) struct ChildEntry {
 }
 
 impl ChildEntry {
+    /// Builds a child without starting it. The supervisor need not be locked.
+    pub(crate) fn build(
+        cell: &SupervisorCell,
+        child: &Child,
+        site: &ChildSite<'_>,
+    ) -> Result<ChildEntry, Failure> {
+        // Dynamic children may share an ID, so a number makes each path unique.
+        let number = cell.is_dynamic().then(|| cell.next_number());
+        let path = match number {
+            Some(number) => path_of_dynamic(&cell.path, &child.spec.id, number),
+            None => cell.path_of(&child.spec.id),
+        };
+
+        let observer = Arc::new(ChildObserver {
+            // The child has no key until the machine admits it. `assign_key` sets the key then.
+            child: AtomicU64::new(NO_CHILD),
+            cell: cell.myself.clone(),
+            path: Arc::clone(&path),
+            log: cell.log.clone(),
+        });
+        child.warn_of_ignored_settings(&path);
+        let mut options = child.options.clone();
+        if options.dispatcher == Dispatcher::Caller {
+            options.dispatcher = cell.dispatcher.clone();
+        }
+        let context = ChildContext {
+            system: cell.system.clone(),
+            path,
+            observer: observer.clone(),
+            options,
+            log: cell.log.clone(),
+        };
+
+        // The blueprint may be the user's code. Its panic rejects only this child.
+        let made = catch_unwind(AssertUnwindSafe(|| (child.blueprint)(context, site)));
+        let panicked = |payload| Err(Failure::msg(Panic::from_payload(payload).to_string()));
+        let kind = made.unwrap_or_else(panicked)?;
+
+        Ok(ChildEntry {
+            kind,
+            observer,
+            number: number.and_then(NonZeroU64::new),
+            suspect: None,
+            is_overdue: false,
+            is_watched: child.options.budget.is_some(),
+            late_exit: None,
+        })
+    }
+
+    /// Returns the address of a child that is an actor.
+    pub(crate) fn address(&self) -> Option<ChildAddress> {
+        Some(ChildAddress {
+            host: self.kind.host()?,
+            observer: self.observer.clone(),
+        })
+    }
+
     /// Records the exit of an incarnation.
     pub(super) fn note_exit(&mut self, reason: &ExitReason, suspect: Option<Suspect>) {
         self.suspect = suspect.map(Box::new);
@@ -67,6 +123,21 @@ impl Drop for ChildEntry {
     }
 }
 
+/// The address of an actor child, which can be read without locking its supervisor.
+#[derive(Clone)]
+pub(crate) struct ChildAddress {
+    host: HostHandle,
+    observer: Arc<ChildObserver>,
+}
+
+impl ChildAddress {
+    /// Returns `None` if the child was removed, or accepts another message type.
+    pub(crate) fn reference<M: Send + 'static>(&self) -> Option<ActorRef<M>> {
+        self.observer.key()?;
+        Some(*self.host.reference().downcast().ok()?)
+    }
+}
+
 /// Takes the place of a kind that an entry has moved out in order to drop it.
 struct Dropped;
 
@@ -91,7 +162,7 @@ impl std::fmt::Debug for ChildEntry {
 /// Forwards the reports of a child to its supervisor.
 pub(super) struct ChildObserver {
     /// The bits of the child's key, or [`NO_CHILD`]. It is set when the machine admits the child,
-    /// which is before the first start.
+    /// which is before the first start, and cleared when the child is removed.
     child: AtomicU64,
     cell: Weak<SupervisorCell>,
     path: Arc<str>,
@@ -144,9 +215,13 @@ impl Observer for ChildObserver {
 }
 
 impl ChildObserver {
-    /// Returns `None` if the child has no key yet, or if the supervisor was dropped.
+    fn key(&self) -> Option<ChildKey> {
+        ChildKey::from_bits(self.child.load(Ordering::Acquire))
+    }
+
+    /// Returns `None` if the child has no key, or if the supervisor was dropped.
     fn message(&self, life: Life) -> Option<(Arc<SupervisorCell>, Message)> {
-        let child = ChildKey::from_bits(self.child.load(Ordering::Acquire))?;
+        let child = self.key()?;
         Some((self.cell.upgrade()?, Message::Life { child, life }))
     }
 
@@ -177,9 +252,9 @@ impl ChildObserver {
     }
 }
 
-/// Returns `{supervisor}/{id}#{number}`. `path` is a reused buffer, because millions of children
-/// may be started.
-fn path_of_dynamic(path: &mut String, supervisor: &str, id: &str, number: u64) -> Arc<str> {
+/// Returns `{supervisor}/{id}#{number}`. It avoids `format!`, because millions of children may be
+/// started.
+fn path_of_dynamic(supervisor: &str, id: &str, number: u64) -> Arc<str> {
     let mut digits = [0; 20];
     let mut first = digits.len();
     let mut left = number;
@@ -189,13 +264,13 @@ fn path_of_dynamic(path: &mut String, supervisor: &str, id: &str, number: u64) -
         left /= 10;
     }
     let digits = digits[first..].iter().map(|digit| char::from(*digit));
-    path.clear();
+    let mut path = String::with_capacity(supervisor.len() + id.len() + digits.len() + 2);
     path.push_str(supervisor);
     path.push('/');
     path.push_str(id);
     path.push('#');
     path.extend(digits);
-    path.as_str().into()
+    path.into()
 }
 
 impl Core {
@@ -217,6 +292,7 @@ impl Core {
         restarts: u64,
         role: ChildRole,
     ) {
+        entry.observer.child.store(NO_CHILD, Ordering::Release);
         if let Some(number) = entry.number {
             self.numbers.remove(number.get());
         }
@@ -247,62 +323,6 @@ impl Core {
     pub(crate) fn is_dynamic(&self) -> bool {
         self.machine.flags().strategy == Strategy::Dynamic
     }
-
-    /// Builds a child without starting it. `built` is set while the whole tree is being built.
-    pub(super) fn make(
-        &mut self,
-        cell: &SupervisorCell,
-        child: &Child,
-        built: Option<Building<'_>>,
-    ) -> Result<ChildEntry, Failure> {
-        // Dynamic children may share an ID, so a number from 1 upward makes each path unique.
-        let number = self.is_dynamic().then(|| {
-            self.dynamic_children_made += 1;
-            self.dynamic_children_made
-        });
-        let path = match number {
-            Some(number) => {
-                path_of_dynamic(&mut self.last_path, &cell.path, &child.spec.id, number)
-            }
-            None => cell.path_of(&child.spec.id),
-        };
-
-        let observer = Arc::new(ChildObserver {
-            // The child has no key until the machine admits it. `assign_key` sets the key then.
-            child: AtomicU64::new(NO_CHILD),
-            cell: cell.myself.clone(),
-            path: Arc::clone(&path),
-            log: cell.log.clone(),
-        });
-        child.warn_of_ignored_settings(&path);
-        let mut options = child.options.clone();
-        if options.dispatcher == Dispatcher::Caller {
-            options.dispatcher = cell.dispatcher.clone();
-        }
-        let context = ChildContext {
-            system: cell.system.clone(),
-            path,
-            observer: observer.clone(),
-            options,
-            log: cell.log.clone(),
-        };
-
-        // The blueprint may be the user's code. Its panic rejects only this child.
-        let place = ChildSite::new(cell, self, built);
-        let made = catch_unwind(AssertUnwindSafe(|| (child.blueprint)(context, &place)));
-        let panicked = |payload| Err(Failure::msg(Panic::from_payload(payload).to_string()));
-        let kind = made.unwrap_or_else(panicked)?;
-
-        Ok(ChildEntry {
-            kind,
-            observer,
-            number: number.and_then(NonZeroU64::new),
-            suspect: None,
-            is_overdue: false,
-            is_watched: child.options.budget.is_some(),
-            late_exit: None,
-        })
-    }
 }
 
 #[cfg(test)]
@@ -311,9 +331,8 @@ mod tests {
 
     #[test]
     fn the_path_of_a_dynamic_child_ends_with_its_number() {
-        let mut last = String::new();
         for number in [0, 7, 10, u64::MAX, 1_000_000] {
-            let path = path_of_dynamic(&mut last, "/app/workers", "w", number);
+            let path = path_of_dynamic("/app/workers", "w", number);
             assert_eq!(*path, *format!("/app/workers/w#{number}"));
         }
     }

@@ -16,6 +16,10 @@ use crate::machine::{
 };
 use crate::policy::Memory;
 
+/// The number of commands after which the supervisor's task yields. Most commands wake a task, and
+/// these fit into the queue of a tokio worker, so they delay other tasks only briefly.
+pub(super) const SLICE: usize = 128;
+
 impl Core {
     /// Executes the machine's commands, then applies pending changes.
     pub(super) fn execute(&mut self, cell: &SupervisorCell) {
@@ -23,9 +27,17 @@ impl Core {
         self.make_changes(cell);
     }
 
-    /// Executes the machine's commands without applying pending changes.
+    /// Executes a slice of the machine's commands without applying pending changes. If the slice is
+    /// full, the supervisor's task continues in its next turn, and no message is handled until then.
     pub(super) fn execute_commands(&mut self, cell: &SupervisorCell) {
-        while let Some(output) = self.machine.poll_output() {
+        if std::mem::take(&mut self.has_commands_left) {
+            self.machine.resume_at(self.now());
+        }
+
+        for _ in 0..SLICE {
+            let Some(output) = self.machine.poll_output() else {
+                return;
+            };
             let command = match output {
                 Output::Command(command) => command,
                 Output::Drain(command) => {
@@ -87,6 +99,8 @@ impl Core {
                 }
             }
         }
+        self.has_commands_left = true;
+        cell.inbox.wake();
     }
 
     fn execute_drain(&mut self, cell: &SupervisorCell, command: DrainCommand) {

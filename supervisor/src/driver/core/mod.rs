@@ -21,26 +21,27 @@ mod spawned;
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::Waker;
 
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use treewarden_runtime::host::Life;
 use treewarden_runtime::plumbing::contain;
-use treewarden_runtime::{ExitReason, Failure, Panic, Totals};
+use treewarden_runtime::{ExitReason, Panic, Totals};
 
-pub(crate) use self::entry::ChildEntry;
+pub(crate) use self::entry::{ChildAddress, ChildEntry};
 pub(crate) use self::execute::End;
 use self::numbers::Numbers;
 use self::one_shots::OneShots;
 use super::SupervisorCell;
 use super::control::Control;
 use super::reading::RemovedTotals;
-use super::{Building, View};
+use super::{Building, ChildSite, View};
 use crate::error::{CallError, StartError};
 use crate::machine::{
-    AdminError, Answer, CallId, Changed, ChildKey, Command, Event, Exceeded, ExitCause, ExitClass,
-    Machine, Reason, Request, Timer,
+    Answer, CallId, Changed, ChildKey, Command, Event, Exceeded, ExitCause, ExitClass, Machine,
+    Reason, Request, Timer,
 };
 use crate::spec::Child;
 use crate::spec::Supervisor;
@@ -60,7 +61,7 @@ impl Reason for ExitReason {
     }
 }
 
-/// The maximum number of messages that are handled while the core is locked once.
+/// The maximum number of messages, of timers or of removals while the core is locked once.
 const BATCH: usize = 64;
 
 /// A message in a supervisor's inbox.
@@ -69,8 +70,6 @@ pub(crate) enum Message {
     Begin,
     /// A lifecycle event of a child.
     Life { child: ChildKey, life: Life },
-    /// A request to add and start a child.
-    StartChild { child: Box<Child>, reply: Reply },
     /// The message count and memory usage of a child that is recycled.
     Measured {
         child: ChildKey,
@@ -93,7 +92,7 @@ pub(crate) enum Message {
         supervisor: Box<Supervisor>,
         reply: ChangeReply,
     },
-    /// Any other administration call.
+    /// An administration call.
     Call {
         request: Request<ChildEntry>,
         reply: Reply,
@@ -129,10 +128,11 @@ pub(crate) struct Core {
     /// Changes that wait until the machine is idle.
     changes: VecDeque<(Box<Supervisor>, ChangeReply)>,
     calls_made: u64,
-    dynamic_children_made: u64,
-    /// A reused buffer for building the path of a dynamic child.
-    last_path: String,
+    /// Whether the machine's commands have filled the last slice; see `execute`.
+    has_commands_left: bool,
     timers: BTreeMap<(std::time::Duration, u64), Timer>,
+    /// The number of messages that were queued when a timer became due, and are still unhandled.
+    messages_before_timers: Option<usize>,
     epoch: Instant,
     /// The time until which the supervisor's task sleeps, unless it is woken.
     sleeps_until: Option<Instant>,
@@ -162,9 +162,9 @@ impl Core {
             calls: VecDeque::new(),
             changes: VecDeque::new(),
             calls_made: 0,
-            dynamic_children_made: 0,
-            last_path: String::new(),
+            has_commands_left: false,
             timers: BTreeMap::new(),
+            messages_before_timers: None,
             epoch: Instant::now(),
             sleeps_until: None,
             is_running: false,
@@ -182,11 +182,13 @@ impl Core {
 
     /// Cleans up after the incarnation has exited: drops pending calls, changes and timers.
     pub(crate) fn close(&mut self, cell: &SupervisorCell) {
-        // Dropping a reply sender wakes its caller. The core is locked, so no new call can arrive.
+        // Dropping a reply sender wakes its caller, whose next call is then rejected.
+        cell.inbox.set_open(false);
         self.is_running = false;
         self.cause = None;
         self.timers.clear();
         self.cut_one_shots();
+        while self.one_shots.wake_slice() {}
         self.one_shots = OneShots::default();
         self.machine.set_has_work(false);
         if self.is_beyond_restart() {
@@ -212,6 +214,7 @@ impl Core {
         self.is_broken && !self.machine.has_ended()
     }
 
+    #[cfg(feature = "cancellation")]
     pub(crate) fn is_running(&self) -> bool {
         self.is_running
     }
@@ -220,6 +223,7 @@ impl Core {
     /// lock, so the result stays valid.
     pub(crate) fn is_free(&self, cell: &SupervisorCell) -> bool {
         self.is_running
+            && !self.has_commands_left
             && self.crash.is_none()
             && !self.machine.has_ended()
             && cell.inbox.is_empty()
@@ -256,12 +260,12 @@ impl Core {
         };
         // Validate first, so that nothing is built that would have to be undone.
         self.machine.check(&child.spec).map_err(refused)?;
-        let entry = self
-            .make(cell, child, built)
-            .map_err(|failure| StartError::Impossible {
-                path: cell.path_of(&child.spec.id),
-                failure,
-            })?;
+        let site = ChildSite::new(cell, built.map(|building| View::of_built(building, self)));
+        let entry = ChildEntry::build(cell, child, &site);
+        let entry = entry.map_err(|failure| StartError::Impossible {
+            path: cell.path_of(&child.spec.id),
+            failure,
+        })?;
         let key = self
             .machine
             .add(child.spec.clone(), entry)
@@ -294,7 +298,9 @@ impl Core {
         }
 
         self.timers.clear();
+        self.messages_before_timers = None;
         cell.inbox.send(Message::Begin);
+        cell.inbox.set_open(true);
         true
     }
 
@@ -302,6 +308,7 @@ impl Core {
     pub(crate) fn retire(&mut self) {
         if !self.machine.has_ended() {
             self.machine.handle(Event::Shutdown, self.epoch.elapsed());
+            self.execute_removals();
         }
         if !self.machine.has_ended() {
             self.abandon();
@@ -309,6 +316,30 @@ impl Core {
         self.release_specifications();
         self.machine.renew(&[]);
         self.execute_removals();
+    }
+
+    /// Returns the child at which `remove_finished` begins.
+    pub(crate) fn first_to_remove(&self) -> Option<ChildKey> {
+        let first = self.machine.children_in_start_order().next();
+        first
+            .map(|(key, _)| key)
+            .filter(|_| self.machine.has_ended())
+    }
+
+    /// Removes a batch of the children that will not start again after the supervisor's exit.
+    /// Returns the first child of the next batch.
+    pub(crate) fn remove_finished(
+        &mut self,
+        cell: &SupervisorCell,
+        first: ChildKey,
+    ) -> Option<ChildKey> {
+        let is_last = cell.is_last.load(Ordering::SeqCst);
+        if is_last {
+            self.release_specifications();
+        }
+        let next = self.machine.remove_finished(first, BATCH, is_last);
+        self.execute_removals();
+        next
     }
 
     /// Kills the children after this supervisor's runtime was dropped. This reaches children on
@@ -339,14 +370,17 @@ impl Core {
         }
     }
 
-    /// Handles one batch of inbox messages, then fires the due timers.
-    pub(crate) fn take_turn(&mut self, cell: &SupervisorCell) {
-        // Commands are left over if one of them panicked while it ran inline in a child's task.
+    /// Handles one batch of inbox messages, then fires due timers. Returns whether work is left.
+    pub(crate) fn take_turn(&mut self, cell: &SupervisorCell) -> bool {
+        self.one_shots.wake_slice();
+        // Commands are also left over if one of them panicked while it ran inline in a child's task.
         self.execute(cell);
-        for _ in 0..BATCH {
-            let Some(message) = cell.inbox.next() else {
-                break;
-            };
+        let mut handled = 0;
+        while handled < BATCH
+            && !self.has_commands_left
+            && let Some(message) = cell.inbox.next()
+        {
+            handled += 1;
             if !self.machine.has_ended() {
                 self.handle(cell, message);
             } else if matches!(message, Message::Kill) {
@@ -355,13 +389,19 @@ impl Core {
                 self.cut_one_shots();
             }
         }
-        if !self.machine.has_ended() {
-            self.fire_due_timers(cell);
+        if let Some(count) = &mut self.messages_before_timers {
+            *count = count.saturating_sub(handled);
+        }
+
+        let mut is_full = handled == BATCH;
+        if !self.machine.has_ended() && !self.has_commands_left {
+            is_full |= self.fire_due_timers(cell) == BATCH;
             self.advance_drain(cell);
         }
         if !cell.inbox.is_empty() {
             cell.inbox.wake();
         }
+        is_full || self.has_commands_left
     }
 
     /// Passes a message to the machine, and executes the resulting commands.
@@ -390,19 +430,6 @@ impl Core {
             Message::Call { request, reply } => Event::Call {
                 call: self.register(reply),
                 request,
-            },
-            Message::StartChild { mut child, reply } => match self.make_tuned(cell, &mut child) {
-                Ok(handle) => {
-                    let call = self.register(reply);
-                    let spec = Box::new(child.spec);
-                    let request = Request::StartChild { spec, handle };
-                    Event::Call { call, request }
-                }
-                Err(failure) => {
-                    // The machine never learns of this child, so it cannot send the reply.
-                    let _ = reply.send(Err(AdminError::StartFailed(ExitReason::Failed(failure))));
-                    return;
-                }
             },
             Message::Spawn(child) => match self.make_spawned(cell, *child) {
                 Some(request) => self.detached_call(request),
@@ -443,18 +470,6 @@ impl Core {
         self.machine.handle(event, self.epoch.elapsed());
     }
 
-    /// Builds a child that is added at run time, with its configured overrides.
-    fn make_tuned(
-        &mut self,
-        cell: &SupervisorCell,
-        child: &mut Child,
-    ) -> Result<ChildEntry, Failure> {
-        if let Some(tune) = cell.log.tune() {
-            tune.child(&cell.path_of(&child.spec.id), child);
-        }
-        self.make(cell, child, None)
-    }
-
     fn register(&mut self, reply: Reply) -> CallId {
         let call = self.next_call();
         self.calls.push_back((call, reply));
@@ -480,11 +495,10 @@ impl Core {
     ) -> Option<Request<ChildEntry>> {
         let name = child.spec.id.clone();
         while self.machine.child_by_id(&child.spec.id).is_some() {
-            self.dynamic_children_made += 1;
-            child.spec.id = format!("{name}#{}", self.dynamic_children_made).into();
+            child.spec.id = format!("{name}#{}", cell.next_number()).into();
         }
         // If building fails, the child's handle reports the failure.
-        let handle = self.make(cell, &child, None).ok()?;
+        let handle = ChildEntry::build(cell, &child, &ChildSite::new(cell, None)).ok()?;
         let spec = Box::new(child.spec);
         Some(Request::StartChild { spec, handle })
     }
@@ -539,15 +553,32 @@ impl Core {
         })
     }
 
-    fn fire_due_timers(&mut self, cell: &SupervisorCell) {
+    /// Fires one batch of due timers, and returns their number.
+    fn fire_due_timers(&mut self, cell: &SupervisorCell) -> usize {
         let now = self.epoch.elapsed();
-        while let Some(entry) = self.timers.first_entry()
+        if self.timers.keys().next().is_none_or(|(at, _)| *at > now) {
+            self.messages_before_timers = None;
+            return 0;
+        }
+
+        // A child that has exited in time is not overdue, even if many others have exited before it.
+        let queued = || cell.inbox.len();
+        if *self.messages_before_timers.get_or_insert_with(queued) > 0 {
+            return 0;
+        }
+        self.messages_before_timers = None;
+
+        let mut fired = 0;
+        while fired < BATCH
+            && let Some(entry) = self.timers.first_entry()
             && entry.key().0 <= now
         {
+            fired += 1;
             let timer = entry.remove();
             self.machine.handle(Event::TimerFired { timer }, now);
         }
         self.execute(cell);
+        fired
     }
 
     /// Records and returns the time until which the supervisor's task sleeps, unless it is woken.
@@ -559,7 +590,9 @@ impl Core {
     /// Returns whether the supervisor's task must be woken, to exit or for an earlier timer.
     pub(crate) fn needs_its_task(&self) -> bool {
         let is_due_sooner = |timer| self.sleeps_until.is_none_or(|sleeps| timer < sleeps);
-        self.cause.is_some() || self.next_timer().is_some_and(is_due_sooner)
+        self.cause.is_some()
+            || self.has_unwoken_futures()
+            || self.next_timer().is_some_and(is_due_sooner)
     }
 
     /// Returns `None` if there is no timer, or if its deadline overflows `Instant`.

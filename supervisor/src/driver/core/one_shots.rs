@@ -5,13 +5,15 @@
 //! the supervisor accepts them until its other children have exited and the table is empty. Each
 //! phase has a deadline, so a steady supply of new futures cannot prolong a shutdown forever.
 
+use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
+use std::task::Waker;
 
 use tokio::time::Instant;
-use treewarden_runtime::ExitReason;
 
 use super::Core;
+use super::execute::SLICE;
 use crate::driver::SupervisorCell;
 use crate::machine::{Event, Report};
 use crate::spawn::OneShot;
@@ -39,6 +41,8 @@ pub(crate) struct OneShots {
     slots: Vec<Option<Arc<OneShot>>>,
     free: Vec<usize>,
     phase: Phase,
+    /// The tasks of futures that were stopped or killed together. They are woken in slices.
+    unwoken: VecDeque<Waker>,
 }
 
 impl OneShots {
@@ -67,6 +71,7 @@ impl OneShots {
     /// Adds a future, and returns its slot.
     pub(crate) fn insert(&mut self, future: Arc<OneShot>) -> usize {
         if self.phase != Phase::Serving {
+            // The future has no task yet.
             future.stop(Instant::now());
         }
         let slot = self.free.pop().unwrap_or_else(|| {
@@ -97,11 +102,21 @@ impl OneShots {
     }
 
     /// Starts the shutdown timeout of each future, and returns the latest deadline.
-    fn stop_all(&self) -> Option<Instant> {
+    fn stop_all(&mut self) -> Option<Instant> {
         let now = Instant::now();
-        self.all().for_each(|future| future.stop(now));
-        self.all()
-            .try_fold(now, |latest, future| Some(latest.max(future.deadline()?)))
+        let mut latest = Some(now);
+        for future in self.slots.iter().flatten() {
+            self.unwoken.extend(future.stop(now));
+            latest = latest.and_then(|latest| Some(latest.max(future.deadline()?)));
+        }
+        latest
+    }
+
+    /// Wakes a slice of the futures that have an unread order. Returns whether any are left.
+    pub(super) fn wake_slice(&mut self) -> bool {
+        let count = self.unwoken.len().min(SLICE);
+        self.unwoken.drain(..count).for_each(Waker::wake);
+        !self.unwoken.is_empty()
     }
 
     /// Returns when the current phase ends.
@@ -128,6 +143,11 @@ impl Core {
         timer.filter(|_| !is_closed || self.machine.has_ended())
     }
 
+    /// Returns whether the supervisor's task has to take another turn to wake one-shot futures.
+    pub(crate) fn has_unwoken_futures(&self) -> bool {
+        !self.one_shots.unwoken.is_empty()
+    }
+
     /// Returns whether `children_max` leaves no slot for another one-shot future.
     pub(crate) fn is_full(&self) -> bool {
         self.machine.flags().children_max.is_some_and(|most| {
@@ -137,13 +157,12 @@ impl Core {
     }
 
     /// Returns the number of a new one-shot future, or `None` if the supervisor takes no more.
-    pub(crate) fn admit_one_shot(&mut self) -> Option<u64> {
+    pub(crate) fn admit_one_shot(&mut self, cell: &SupervisorCell) -> Option<u64> {
         if !self.is_running || matches!(self.one_shots.phase, Phase::Closed { .. }) {
             return None;
         }
         self.machine.set_has_work(true);
-        self.dynamic_children_made += 1;
-        Some(self.dynamic_children_made)
+        Some(cell.next_number())
     }
 
     /// Removes a future that has exited.
@@ -188,6 +207,7 @@ impl Core {
             self.machine.wind_down();
         }
         self.one_shots.stop_all();
+        self.one_shots.wake_slice();
         self.one_shots.phase = Phase::WithChildren;
     }
 
@@ -203,10 +223,10 @@ impl Core {
     }
 
     /// Executes `DropWork`: drops all one-shot futures at their next await.
-    pub(super) fn drop_work(&self) {
-        for future in self.one_shots.all() {
-            future.cut(ExitReason::Killed);
-        }
+    pub(super) fn drop_work(&mut self) {
+        let OneShots { slots, unwoken, .. } = &mut self.one_shots;
+        unwoken.extend(slots.iter().flatten().filter_map(|future| future.kill()));
+        self.one_shots.wake_slice();
     }
 
     /// Responds to `AwaitWork` once the wait is over.
