@@ -1,6 +1,5 @@
 //! Tests that run the `treewarden` command as a user does.
 
-mod action_data;
 mod backup;
 mod certs;
 mod chaos;

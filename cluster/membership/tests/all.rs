@@ -5,4 +5,3 @@
 
 mod alone;
 mod members;
-mod metadata;

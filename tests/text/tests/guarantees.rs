@@ -139,6 +139,7 @@ fn only_end_to_end_tests_can_be_skipped() {
         "examples/loyalty",
         "tests",
         "tests/book",
+        "tests/growth",
         "tests/support",
         // This check names what it searches for.
         "tests/text",

@@ -81,7 +81,11 @@ fn each_package_is_tested_by_one_command() {
         let names = lines.iter().map(|line| package_of(line));
         names.map(str::to_owned).collect()
     };
-    let end_to_end = ["-ptreewarden-tests", "-ptreewarden-gamedays"];
+    let end_to_end = [
+        "-ptreewarden-tests",
+        "-ptreewarden-gamedays",
+        "-ptreewarden-growth",
+    ];
     let mut tested: Vec<_> = [&[][..], &rest(), &end_to_end]
         .into_iter()
         .flat_map(roots)

@@ -11,7 +11,6 @@ use tokio::sync::oneshot;
 use super::Store;
 use super::queue::Request;
 use crate::common::error::AppendError;
-use crate::common::polled::keep_polled;
 use crate::common::transaction::{Outcome, Transaction};
 use crate::pool::{Task, block_on};
 
@@ -77,8 +76,7 @@ impl Appending {
             };
         }
 
-        // Otherwise the future owns the request, so dropping it discards the append. While it
-        // waits, it collects capacity that the later appends need.
+        // Otherwise the future owns the request, so dropping it discards the append.
         let store = store.clone();
         let queueing = async move {
             if store.inner.queue.reserve(weight).await {
@@ -89,7 +87,7 @@ impl Appending {
         };
         Self {
             stage: Stage::Waiting(Waiting {
-                queueing: Box::pin(keep_polled(queueing)),
+                queueing: Box::pin(queueing),
                 outcome: Some(outcome),
             }),
             writer,

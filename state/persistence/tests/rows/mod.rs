@@ -4,7 +4,6 @@ mod activation;
 mod damage;
 mod fixture;
 mod rollback;
-mod unpolled;
 
 use std::time::Duration;
 
