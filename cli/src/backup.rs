@@ -12,6 +12,7 @@ use treewarden_operate::api_client::{self as client, ADDR};
 use treewarden_persistence::backup::Utc;
 use treewarden_persistence::backup::service::{Archive, ServiceBackup, ServiceBackupError};
 
+use crate::act::data::{self, FromText};
 use crate::act::{self, ActError};
 use crate::command::{ADDRESS_HELP, address};
 use crate::escape;
@@ -147,45 +148,46 @@ impl BackupArgs {
             .into());
         };
 
-        let act = |verb: &str, value: &str| {
-            let path = format!("backup/{service}");
-            let by = act::user_or("treewarden backup");
-            let order = json!({ "path": path, "verb": verb, "value": value, "by": by }).to_string();
-            let response = client::request(&self.at, "/api/actions", Some(&order), REQUEST_TIMEOUT);
-            let response = response.map_err(|error| Error::Lost(error.to_string()))?;
-            response.outcome().map_err(Error::Failed)
+        let path = format!("backup/{service}");
+        let by = act::user_or("treewarden backup");
+        let act = |verb: &str, value: &str, from_text: FromText| {
+            let send = |verb: &str| {
+                let order = json!({ "path": path, "verb": verb, "value": value, "by": by });
+                let order = order.to_string();
+                client::request(&self.at, "/api/actions", Some(&order), REQUEST_TIMEOUT)
+            };
+            let outcome = data::request(verb, from_text, send);
+            let outcome = outcome.map_err(|error| Error::Lost(error.to_string()))?;
+            outcome.map_err(Error::Failed)
         };
 
         let started = Instant::now();
         let mut line = ProgressLine::new();
-        let reply = act("start", if self.full { "full" } else { "incremental" })?;
-        // The reply ends with the number of the run, which the action `progress` takes as its
-        // value.
-        let run = reply.rsplit(' ').next().unwrap_or_default();
+        let kind = if self.full { "full" } else { "incremental" };
+        let reply = act("start", kind, data::backup_start)?;
+        let run = reply["run"].as_str().unwrap_or_default();
 
-        let bytes = |text: &str| size(text.parse().unwrap_or_default());
         loop {
-            let reply = act("progress", run)?;
-            // The reply is `running DONE ALL BYTES` or `done ID KIND JOURNALS BYTES DIR`. The
-            // directory may contain spaces, so it takes the rest. A failed backup is an error of
-            // the action.
-            match reply.splitn(6, ' ').collect::<Vec<_>>()[..] {
-                ["running", _, "0", _] => line.show(|| "waiting for all ranges".into()),
-                ["running", done, all, copied] => {
-                    line.show(|| format!("copied {done} of {all} ranges, {}", bytes(copied)));
-                }
-                ["done", id, kind, journals, copied, dir] => {
-                    // This erases the progress line before the result is printed.
-                    drop(line);
-                    let copied = bytes(copied);
-                    let took = duration(started.elapsed());
-                    writeln!(out, "took the {kind} backup {id} in {dir}")?;
-                    return Ok(writeln!(
-                        out,
-                        "copied {copied} in {took}; journals: {journals}"
-                    )?);
-                }
-                _ => return Err(Error::Lost(format!("its reply {reply:?} is unknown"))),
+            // A failed backup is an error of the action.
+            let progress = act("progress", run, data::backup_progress)?;
+            let text = data::shown(&progress["text"]);
+            let copied = size(progress["bytes"].as_u64().unwrap_or_default());
+            if progress["is_done"] == true {
+                // This erases the progress line before the result is printed.
+                drop(line);
+                let took = duration(started.elapsed());
+                let journals = &progress["journals"];
+                writeln!(out, "{text} in {}", data::shown(&progress["dir"]))?;
+                return Ok(writeln!(
+                    out,
+                    "copied {copied} in {took}; journals: {journals}"
+                )?);
+            }
+
+            if progress["parts"] == 0 {
+                line.show(|| "waiting for all ranges".into());
+            } else {
+                line.show(|| format!("{text}, {copied}"));
             }
             std::thread::sleep(POLL_EVERY);
         }

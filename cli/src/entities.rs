@@ -5,7 +5,7 @@
 
 use std::io::Write;
 
-use crate::act::{self, Act, ActError};
+use crate::act::{self, Act, ActError, data};
 
 /// The entities to show.
 #[derive(Clone, Debug)]
@@ -104,21 +104,16 @@ pub(crate) fn write_stored(
 ) -> Result<(), ActError> {
     let mut act = Act::new(format!("entities/{kind}"));
     act.addr = addr.into();
-    act.is_confirmed = true;
-    act.verb = Some(if key.is_some() { "events" } else { "keys" }.into());
+    let verb = if key.is_some() { "events" } else { "keys" };
     let first = key.map(|key| serde_json::json!([key, 1]).to_string());
-    act.value = Some(first.unwrap_or_default());
-    while act.value.is_some() {
-        let mut page = Vec::new();
-        act::run(&act, &mut std::io::empty(), &mut page)?;
-        act.value = None;
-        for line in String::from_utf8_lossy(&page).lines() {
-            match line.strip_prefix("next: ") {
-                Some(next) => act.value = Some(next.into()),
-                None if line.is_empty() => {}
-                None => writeln!(out, "{line}").map_err(ActError::Terminal)?,
-            }
+
+    let mut next = Some(first.unwrap_or_default());
+    while let Some(value) = next {
+        let page = act::read(&act, (verb, &value), data::page)?;
+        for line in page["lines"].as_array().into_iter().flatten() {
+            writeln!(out, "{}", data::shown(line)).map_err(ActError::Terminal)?;
         }
+        next = page["next"].as_str().map(String::from);
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Tests that run the `treewarden` command as a user does.
 
+mod action_data;
 mod backup;
 mod certs;
 mod chaos;

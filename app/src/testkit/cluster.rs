@@ -762,11 +762,15 @@ async fn remove(system: System, node: String) -> Result<(), Failure> {
     act("remove")?.await?;
     let deadline = Instant::now() + READY_TIMEOUT;
     loop {
-        match act("progress")?.await? {
-            progress if progress.starts_with("done") => return Ok(()),
-            _ if Instant::now() < deadline => sleep(POLL_EVERY).await,
-            progress => return Err(Failure::msg(format!("failed to remove {node}: {progress}"))),
+        let progress: serde_json::Value = serde_json::from_str(&act("progress.json")?.await?)?;
+        if progress["is_done"] == true {
+            return Ok(());
         }
+        if Instant::now() >= deadline {
+            let text = progress["text"].as_str().unwrap_or_default();
+            return Err(Failure::msg(format!("failed to remove {node}: {text}")));
+        }
+        sleep(POLL_EVERY).await;
     }
 }
 

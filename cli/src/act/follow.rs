@@ -8,9 +8,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use serde_json::json;
+use serde_json::{Value, json};
 use treewarden_operate::api_client::{self as client, Response, encoded, plain};
 
+use super::data::{self, FromText};
 use super::{Act, ActError};
 
 /// The timeout for starting an action. Release 0.1.3 responds only once the action has finished.
@@ -28,6 +29,31 @@ pub(crate) fn send(
     by: &str,
     (path, verb, value): (&str, &str, &str),
 ) -> Result<String, ActError> {
+    let response = final_response(addr, by, (path, verb, value))?;
+
+    // Only `call` reserves permanent failures for invalid input.
+    if verb == "call" && response.json()["is_permanent"] == true {
+        return response.outcome().map_err(ActError::Usage);
+    }
+    response.outcome().map_err(ActError::Refused)
+}
+
+/// Like [`send`], but returns the result as [data].
+pub(super) fn send_for_data(
+    addr: &str,
+    by: &str,
+    (path, verb, value): (&str, &str, &str),
+    from_text: FromText,
+) -> Result<Value, ActError> {
+    let send = |verb: &str| final_response(addr, by, (path, verb, value));
+    data::request(verb, from_text, send)?.map_err(ActError::Refused)
+}
+
+fn final_response(
+    addr: &str,
+    by: &str,
+    (path, verb, value): (&str, &str, &str),
+) -> Result<Response, ActError> {
     let order = json!({ "path": path, "verb": verb, "value": value, "by": by }).to_string();
     let mut lines = ProgressLines::new();
     let mut response = post(addr, "/api/actions?async=true", &order, START_TIMEOUT)?;
@@ -43,12 +69,7 @@ pub(crate) fn send(
             return Err(unknown(&response));
         }
     }
-
-    // Only `call` reserves permanent failures for invalid input.
-    if verb == "call" && response.json()["is_permanent"] == true {
-        return response.outcome().map_err(ActError::Usage);
-    }
-    response.outcome().map_err(ActError::Refused)
+    Ok(response)
 }
 
 /// Prints each change in the progress of the work that `start` has started, until it is done.
@@ -59,22 +80,27 @@ pub(crate) fn follow_progress(
 ) -> Result<(), ActError> {
     let mut shown = String::new();
     let mut lines = ProgressLines::new();
-    while !shown.starts_with("done: ") {
+    loop {
         sleep(POLL_EVERY);
-        let poll = || send(&start.addr, &start.by, (&start.path, "progress", value));
+        let order = (&*start.path, "progress", value);
+        let poll = || send_for_data(&start.addr, &start.by, order, data::progress);
         let progress = match retried(&mut lines, poll) {
             // A migration continues while its status is unavailable.
             Err(ActError::Refused(why)) if start.path.starts_with("formats/") => {
-                format!("waiting: {why}")
+                json!({ "is_done": false, "text": format!("waiting: {why}") })
             }
             progress => progress?,
         };
-        if progress != shown {
-            writeln!(out, "{progress}").map_err(ActError::Terminal)?;
-            shown = progress;
+
+        let text = data::shown(&progress["text"]);
+        if progress["is_done"] == true {
+            return writeln!(out, "done: {text}").map_err(ActError::Terminal);
+        }
+        if text != shown {
+            writeln!(out, "{text}").map_err(ActError::Terminal)?;
+            shown = text;
         }
     }
-    Ok(())
 }
 
 fn post(addr: &str, target: &str, body: &str, timeout: Duration) -> Result<Response, ActError> {

@@ -1,5 +1,6 @@
 //! `treewarden act`: lists and performs the operator actions of a running service.
 
+pub(crate) mod data;
 mod follow;
 
 use std::{
@@ -104,27 +105,12 @@ impl ActError {
 ///
 /// Fails if the service cannot be reached, or if the action is invalid, unconfirmed or rejected.
 pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<(), ActError> {
-    let mut offered = offered_at(&act.addr, &act.path)?;
-    // The path may have been copied from our output, which escapes some characters.
-    if let Some(path) = escape::original(&act.path).filter(|_| offered.is_empty()) {
-        offered = offered_at(&act.addr, &path)?;
-    }
-
+    let offered = offered_for(act)?;
     let Some(verb) = &act.verb else {
         return write!(out, "{}", list(act, &offered)).map_err(ActError::Terminal);
     };
 
-    // An empty path lists many targets. It may come from a variable that was not set.
-    if act.path.is_empty() {
-        let message = format!("the path is empty; name the target of the action {verb:?}");
-        return Err(ActError::Usage(message));
-    }
-    let Some(action) = offered.iter().find(|action| action["verb"] == **verb) else {
-        let path = &act.path;
-        let actions = list(act, &offered);
-        let message = format!("the action {verb:?} is not available for {path:?}. {actions}");
-        return Err(ActError::Usage(message.trim_end().into()));
-    };
+    let action = find(act, &offered, verb)?;
     let value = checked_value(act, verb, &action["input"])?;
 
     let path = action["path"].as_str().unwrap_or_default();
@@ -148,6 +134,43 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
 
     let done = send(&act.addr, &act.by, (path, verb, &value))?;
     writeln!(out, "{done}").map_err(ActError::Terminal)
+}
+
+/// Performs the read-only action `verb` at the path of `act`, and returns its result as [data].
+pub(crate) fn read(
+    act: &Act,
+    (verb, value): (&str, &str),
+    from_text: data::FromText,
+) -> Result<Value, ActError> {
+    let offered = offered_for(act)?;
+    let path = find(act, &offered, verb)?["path"]
+        .as_str()
+        .unwrap_or_default();
+    follow::send_for_data(&act.addr, &act.by, (path, verb, value), from_text)
+}
+
+fn offered_for(act: &Act) -> Result<Vec<Value>, ActError> {
+    let offered = offered_at(&act.addr, &act.path)?;
+    // The path may have been copied from our output, which escapes some characters.
+    match escape::original(&act.path).filter(|_| offered.is_empty()) {
+        Some(path) => offered_at(&act.addr, &path),
+        None => Ok(offered),
+    }
+}
+
+fn find<'a>(act: &Act, offered: &'a [Value], verb: &str) -> Result<&'a Value, ActError> {
+    // An empty path lists many targets. It may come from a variable that was not set.
+    if act.path.is_empty() {
+        let message = format!("the path is empty; name the target of the action {verb:?}");
+        return Err(ActError::Usage(message));
+    }
+    let Some(action) = offered.iter().find(|action| action["verb"] == *verb) else {
+        let path = &act.path;
+        let actions = list(act, offered);
+        let message = format!("the action {verb:?} is not available for {path:?}. {actions}");
+        return Err(ActError::Usage(message.trim_end().into()));
+    };
+    Ok(action)
 }
 
 /// Returns the rest of each path that starts with `prefix` and offers `verb`.

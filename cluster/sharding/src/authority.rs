@@ -35,6 +35,9 @@ pub trait Authority: Debug + Send + Sync {
     fn candidacy(&self) -> Arc<dyn Lease>;
 
     /// Returns the provider of this node's sessions, if the node allows their eviction.
+    ///
+    /// A renewal with a longer TTL than that of the grant must postpone an eviction by the
+    /// difference, and no renewal may shorten a lease.
     fn evictable_leases(&self) -> Option<Arc<dyn Lease>> {
         None
     }

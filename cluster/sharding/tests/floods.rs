@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures_util::FutureExt;
+use tokio::task::coop::unconstrained;
 use treewarden_entities::ShardId;
 use treewarden_runtime::{AskError, Reply};
 use treewarden_sharding::range_of;
@@ -93,6 +95,33 @@ async fn a_range_without_credit_delays_no_other_range_and_loses_no_reply() {
     }
     until(async || (answered.load(Ordering::Relaxed) == 6000).then_some(())).await;
     assert_eq!(lab.record.numbers(other, 0), (0..5000).collect::<Vec<_>>());
+}
+
+#[tokio::test]
+async fn tell_that_is_no_longer_polled_holds_up_no_later_message() {
+    let lab = Lab::calm();
+    let (a, b) = lab.pair(SAFETY_NET).await;
+    let key = a.keys().next().unwrap();
+
+    // On one thread, no credit returns during this loop, so a tell has to wait for some.
+    let mut sent = 0;
+    let paused = loop {
+        let message = CounterMsg::Count {
+            sender: 0,
+            number: sent,
+        };
+        let mut telling = Box::pin(unconstrained(b.counters.tell(&key, message)));
+        sent += 1;
+        match telling.as_mut().now_or_never() {
+            Some(told) => told.unwrap(),
+            None => break telling,
+        }
+    };
+
+    count(&b, key, sent..sent + 1).await;
+    let numbers = handled(&lab, key, sent + 1).await;
+    assert_eq!(numbers, (0..=sent).collect::<Vec<_>>());
+    paused.await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -157,6 +157,11 @@ impl Replica {
 
     /// Returns the role and the log position of this replica.
     pub async fn status(&self) -> Status {
+        let replica = self.clone();
+        treewarden_persistence::keep_polled(async move { replica.read_status().await }).await
+    }
+
+    async fn read_status(&self) -> Status {
         let state = self.state().await;
         let (role, lag) = match &*state {
             State::Idle => (Role::Idle, None),

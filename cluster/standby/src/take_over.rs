@@ -10,7 +10,7 @@ use treewarden_cluster::remote::SharedBytes;
 use treewarden_cluster::singleton::Term;
 use treewarden_persistence::standby::{Source, StandbyError, StoreReplica};
 use treewarden_persistence::storage::{Files, StorageError};
-use treewarden_persistence::{OpenError, Store, StoreOptions};
+use treewarden_persistence::{OpenError, Store, StoreOptions, keep_polled};
 use treewarden_placement::singleton::TreeGuard;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Supervisor, TaskContext};
@@ -84,6 +84,11 @@ impl Replica {
 
     /// Implements [`open`](Self::open) with the given options.
     async fn open_with(&self, epoch: u64, options: StoreOptions) -> Result<Store, TakeOverError> {
+        let replica = self.clone();
+        keep_polled(async move { replica.take_over(epoch, options).await }).await
+    }
+
+    async fn take_over(&self, epoch: u64, options: StoreOptions) -> Result<Store, TakeOverError> {
         // The lock is held throughout, so that the follower cannot use the files in between.
         let mut state = self.state().await;
 

@@ -7,8 +7,9 @@ use treewarden_operate::{
     Cursor, Operate,
     logs::{Logs, Scope},
 };
-use treewarden_runtime::{Action, System};
+use treewarden_runtime::{Action, ActionOrder, System};
 use treewarden_supervisor::Tree;
+use treewarden_testkit::LogCapture;
 
 use crate::common::{Answer, Order, ask, get, serve, shop, tell, worker};
 
@@ -294,4 +295,43 @@ async fn description_of_an_action_does_not_make_it_read_only() {
             "{path}"
         );
     }
+}
+
+#[tokio::test]
+async fn deprecated_last_sentence_still_makes_an_action_read_only() {
+    let system = System::new("test");
+    system.actions().add(|| {
+        let effect = "Lists the users. Changes nothing.";
+        let list = Action::new("users", "list", effect, async |_| Ok(String::new()));
+        Some(vec![list])
+    });
+    let (_server, _, page) = serve(&Operate::attach(&system));
+
+    let offered = get(page, "/api/actions?path=users").await;
+    let offered: Value = serde_json::from_str(&offered.body).expect("it is JSON");
+    assert_eq!(offered["actions"][0]["is_read_only"], true);
+}
+
+#[tokio::test]
+async fn json_form_of_an_action_is_recorded_like_the_action() {
+    let system = System::new("test");
+    system.actions().add(|| {
+        let action = |verb| Action::new("entities/users", verb, "", async |_| Ok("secret".into()));
+        let hidden =
+            ["keys.json", "progress", "progress.json"].map(|verb| action(verb).for_programs());
+        Some([action("keys")].into_iter().chain(hidden).collect())
+    });
+    let operate = Operate::attach(&system);
+    let log = LogCapture::start(tracing::Level::INFO);
+
+    for verb in ["progress.json", "keys.json"] {
+        let acting = operate.act("entities/users", verb, ActionOrder::by("eve"));
+        assert_eq!(acting.await.unwrap(), "secret");
+    }
+    let log = format!("{log:?}");
+    assert!(log.contains("keys, by eve"), "{log}");
+    assert!(
+        !log.contains("progress") && !log.contains("secret"),
+        "{log}"
+    );
 }

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::lease::Token;
 use treewarden_entities::{Entities, Entity, EntityContext, Key, Kind, Reminders, ShardId};
 use treewarden_persistence::actor::{CodecError, Effects, EventSourced, Stored};
-use treewarden_persistence::storage::SimulatedDisk;
+use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
 use treewarden_persistence::{Expected, NewEvent, Store};
 use treewarden_runtime::{ActionOrder, AskError, DeadLetterReason, Failure, Reply, System};
 use treewarden_supervisor::Tree;
@@ -141,7 +141,10 @@ impl App {
     }
 
     async fn on(model: Model, disk: &SimulatedDisk) -> Self {
-        let store = open(disk).await;
+        Self::in_store(model, open(disk).await).await
+    }
+
+    async fn in_store(model: Model, store: Store) -> Self {
         let reader = Reader::default();
         let made = reader.clone();
         let (entities, child) = match model {
@@ -490,6 +493,16 @@ async fn journal_of_release_8f7e94e_with_a_snapshot_is_recovered() {
     let app = App::on(Model::Plain, &disk).await;
     sleep(SECOND).await;
     assert_eq!(app.pending().await, 0);
+    assert_eq!(app.stop().await, ["kept", "later"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn failed_read_of_a_snapshot_is_not_taken_for_damage() {
+    let disk = disk_of_release_8f7e94e().await;
+    let store = open(&disk).await;
+    disk.inject(Operation::Read, 0, Fault::Fails);
+    let app = App::in_store(Model::Plain, store).await;
+    sleep(60 * SECOND).await;
     assert_eq!(app.stop().await, ["kept", "later"]);
 }
 

@@ -85,6 +85,8 @@ pub mod timers;
 
 pub use common::error::{AppendError, Damage, DamageKind, OpenError, ReadError};
 pub use common::identity::{History, StoreId};
+#[doc(hidden)]
+pub use common::polled::keep_polled;
 pub use common::results::{Snapshot, SnapshotError};
 pub use log::Hold;
 #[doc(hidden)]

@@ -145,9 +145,17 @@ struct Leases {
     authority: DatabaseAuthority,
     purpose: Purpose,
     was_refused: AtomicBool,
-    /// The holder and the token of each granted lease. A renewal that an outage has delayed must not
-    /// acquire the lease again, because its holder has given up and the next one would have to wait.
-    held: Mutex<BTreeMap<String, (String, u64)>>,
+    /// The granted leases. A renewal that an outage has delayed must not acquire the lease again,
+    /// because its holder has given up and the next one would have to wait.
+    held: Mutex<BTreeMap<String, Grant>>,
+}
+
+#[derive(Clone, Debug)]
+struct Grant {
+    owner: String,
+    token: u64,
+    /// The TTL of the first request, which is part of the lease's value.
+    ttl: Duration,
 }
 
 impl Lease for Leases {
@@ -171,8 +179,8 @@ impl Lease for Leases {
                 .held
                 .locked()
                 .get(name)
-                .filter(|holder| holder.0 == owner)
-                .map(|holder| holder.1);
+                .filter(|grant| grant.owner == owner)
+                .cloned();
 
             // The requests for the coordinator's lease can wait for the next renewal of the
             // session, and share its statement. A refused candidate only polls, so it can wait
@@ -186,10 +194,13 @@ impl Lease for Leases {
                 Duration::ZERO
             };
 
+            // A renewal repeats the value, which states the part that an eviction may cut off. A
+            // longer TTL thus postpones the eviction.
+            let first_ttl = known.as_ref().map_or(ttl, |grant| grant.ttl);
             let acquire = Request {
-                value: lease_value(owner, ttl, self.purpose == Purpose::EvictableSession),
+                value: lease_value(owner, first_ttl, self.purpose == Purpose::EvictableSession),
                 ttl,
-                ..request(Verb::Acquire, name, known)
+                ..request(Verb::Acquire, name, known.map(|grant| grant.token))
             };
             let granted = self
                 .authority
@@ -203,10 +214,15 @@ impl Lease for Leases {
             let mut held = self.held.locked();
             let Some(Entry { revision, .. }) = granted else {
                 // Without the token, the owner's next request can acquire the lease again.
-                held.retain(|lease, holder| lease != name || holder.0 != owner);
+                held.retain(|lease, grant| lease != name || grant.owner != owner);
                 return Err(LeaseError::Held);
             };
-            held.insert(name.into(), (owner.into(), revision));
+            let grant = Grant {
+                owner: owner.into(),
+                token: revision,
+                ttl: first_ttl,
+            };
+            held.insert(name.into(), grant);
             Ok(Token(revision))
         })
     }
@@ -218,7 +234,7 @@ impl Lease for Leases {
     fn release<'l>(&'l self, name: &'l str, _: &'l str, token: Token) -> LeaseFuture<'l, ()> {
         self.held
             .locked()
-            .retain(|lease, holder| lease != name || holder.1 != token.0);
+            .retain(|lease, grant| lease != name || grant.token != token.0);
         let releasing = self
             .authority
             .batches

@@ -36,24 +36,30 @@ impl FormatStatus {
     pub fn is_complete(&self) -> bool {
         self.level == NEWEST && self.remaining.is_empty()
     }
+
+    fn describe(&self) -> String {
+        let level = self.level;
+        if self.is_complete() {
+            return format!("the service has format level {level}");
+        }
+        if level < NEWEST {
+            return format!(
+                "the service has format level {level}, and can be upgraded to {NEWEST}"
+            );
+        }
+        let remaining = self.remaining.iter();
+        let remaining: String = remaining
+            .map(|(what, count)| format!("; {what}: {count}"))
+            .collect();
+        format!("migrating to format level {level}{remaining}")
+    }
 }
 
 impl fmt::Display for FormatStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let level = self.level;
-        if self.is_complete() {
-            return write!(f, "done: the service has format level {level}");
-        }
-        if level < NEWEST {
-            return write!(
-                f,
-                "the service has format level {level}, and can be upgraded to {NEWEST}"
-            );
-        }
-        write!(f, "migrating to format level {level}")?;
-        self.remaining
-            .iter()
-            .try_for_each(|(what, count)| write!(f, "; {what}: {count}"))
+        // Earlier releases of `treewarden formats` wait for this prefix.
+        let prefix = if self.is_complete() { "done: " } else { "" };
+        write!(f, "{prefix}{}", self.describe())
     }
 }
 
@@ -160,7 +166,7 @@ pub(crate) fn install(wiring: &mut Wiring) {
     });
 }
 
-pub(crate) fn actions(admin: &Arc<Admin>) -> [Action; 4] {
+pub(crate) fn actions(admin: &Arc<Admin>) -> [Action; 5] {
     let path = format!("formats/{}", admin.shared.name);
     let action = |verb, effect: &str, upgrades: bool| {
         let admin = admin.clone();
@@ -176,6 +182,15 @@ pub(crate) fn actions(admin: &Arc<Admin>) -> [Action; 4] {
             }
         })
     };
+    let polled = admin.clone();
+    let progress = Action::new(&*path, "progress.json", "", move |_| {
+        let admin = polled.clone();
+        async move {
+            let status = admin.formats().await?;
+            let (is_done, text) = (status.is_complete(), status.describe());
+            Ok(serde_json::json!({ "is_done": is_done, "text": text }).to_string())
+        }
+    });
     let upgrades = "Migrates the service to the newest stored formats. This is permanent, and \
                     no earlier release can run the service afterwards.";
     [
@@ -185,6 +200,7 @@ pub(crate) fn actions(admin: &Arc<Admin>) -> [Action; 4] {
             false,
         ),
         action("progress", "", false).for_programs(),
+        progress.for_programs(),
         action("upgrade", upgrades, true),
         action("upgrade-ignoring", upgrades, true).input("the members that never run this app", ""),
     ]

@@ -1,11 +1,12 @@
 //! The connection that all requests share, and the classification of errors.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
 
-use tokio::sync::Mutex;
+use tokio::sync::oneshot;
 use tokio_postgres::Error;
 use tokio_postgres::error::SqlState;
+use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_postgres::pool::{Connection, Pool, PoolError, Purpose};
 use treewarden_postgres::{Address, ConnectErrorKind, describe, ends_session, is_transient};
@@ -20,16 +21,51 @@ const CONNECTIONS: usize = 4;
 #[derive(Debug)]
 pub(super) struct Link {
     pool: Pool,
-    client: Arc<Mutex<Option<Arc<Connection>>>>,
+    current: Arc<Current>,
     /// Until the server has been reached, a wrong address is more likely than an outage.
     has_connected: AtomicBool,
+}
+
+#[derive(Debug, Default)]
+struct Current {
+    client: Mutex<Option<Arc<Connection>>>,
+    /// Only tasks take this lock, because a caller may stop polling its future without dropping it.
+    connecting: tokio::sync::Mutex<()>,
+}
+
+type Connected = Result<Arc<Connection>, PoolError>;
+
+impl Current {
+    fn open(&self) -> Option<Arc<Connection>> {
+        let mut client = self.client.locked();
+        client.take_if(|client| client.is_closed());
+        client.clone()
+    }
+
+    /// While one task connects, the others wait for the same connection. A task that has begun to
+    /// connect stores the connection even if its caller is cancelled.
+    async fn connect(self: Arc<Self>, pool: Pool, mut reply: oneshot::Sender<Connected>) {
+        let _turn = tokio::select! {
+            biased;
+            turn = self.connecting.lock() => turn,
+            () = reply.closed() => return,
+        };
+
+        let store = |client| self.client.locked().insert(Arc::new(client)).clone();
+        let connected = match self.open() {
+            Some(client) => Ok(client),
+            None => pool.get().await.map(store),
+        };
+        // The caller may have given up.
+        let _ = reply.send(connected);
+    }
 }
 
 impl Link {
     pub(super) fn new(address: Address) -> Self {
         Self {
             pool: Pool::new(address, CONNECTIONS, Purpose::Statements),
-            client: Arc::default(),
+            current: Arc::default(),
             has_connected: AtomicBool::new(false),
         }
     }
@@ -38,20 +74,12 @@ impl Link {
     ///
     /// Connecting can outlast the caller's timeout. It continues in a task, for the next caller.
     pub(super) async fn client(&self) -> Result<Arc<Connection>, Failure> {
-        // While one caller connects, the others wait for the same connection.
-        let mut current = self.client.clone().lock_owned().await;
-        if let Some(client) = current.as_ref().filter(|client| !client.is_closed()) {
-            return Ok(client.clone());
+        if let Some(client) = self.current.open() {
+            return Ok(client);
         }
 
-        // The task takes the lock guard with it. It thus stores the connection, and holds back the
-        // other callers, even if this caller is cancelled.
-        *current = None;
-        let pool = self.pool.clone();
-        let connecting = task::spawn(async move {
-            let connected = pool.get().await;
-            connected.map(|client| current.insert(Arc::new(client)).clone())
-        });
+        let (reply, connecting) = oneshot::channel();
+        task::spawn(self.current.clone().connect(self.pool.clone(), reply));
         let place = self.pool.address().place();
         match connecting.await {
             Ok(Ok(client)) => {
@@ -80,16 +108,16 @@ impl Link {
     }
 
     /// Discards a connection after a request on it has timed out.
-    pub(super) async fn timed_out(&self, client: &Arc<Connection>) -> Failure {
-        self.forget(client).await;
+    pub(super) fn timed_out(&self, client: &Arc<Connection>) -> Failure {
+        self.forget(client);
         let place = self.pool.address().place();
         Failure::passing(format!("{place}: the request timed out"))
     }
 
     /// Discards a connection. The next one may reach another server.
-    async fn forget(&self, client: &Arc<Connection>) {
+    fn forget(&self, client: &Arc<Connection>) {
         client.replace_all();
-        let mut current = self.client.lock().await;
+        let mut current = self.current.client.locked();
         current.take_if(|current| Arc::ptr_eq(current, client));
     }
 
@@ -105,7 +133,7 @@ impl Link {
             .any(|code| error.code() == Some(code));
         if is_missing {
             let Ok(created) = client.watch(client.batch_execute(&statements.setup)).await else {
-                return self.timed_out(client).await;
+                return self.timed_out(client);
             };
             return match created {
                 Ok(()) => Failure::passing("the lease table was missing and has been created"),
@@ -116,7 +144,7 @@ impl Link {
         }
         let failure = self.explain(error);
         if matches!(failure, Failure::Passing { .. }) {
-            self.forget(client).await;
+            self.forget(client);
         }
         failure
     }
@@ -156,4 +184,23 @@ fn is_duplicate(error: &Error) -> bool {
         SqlState::INTERNAL_ERROR,
     ];
     error.code().is_some_and(|code| codes.contains(code))
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+    use treewarden_test_support::{free_port, soon};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn caller_that_stops_polling_holds_up_no_other_caller() {
+        let url = format!("postgres://me@127.0.0.1:{}/db?sslmode=disable", free_port());
+        let link = Link::new(Address::parse(&url).unwrap());
+        let mut paused = [link.client(), link.client()].map(Box::pin);
+        for caller in &mut paused {
+            assert!(caller.now_or_never().is_none());
+        }
+        assert!(soon(link.client()).await.is_err());
+    }
 }

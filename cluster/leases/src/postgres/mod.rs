@@ -148,7 +148,7 @@ impl Server for Rows {
         match within(ask.time_each(), &client, done).await {
             Ok(Ok(Some(token))) => Ok(token),
             Ok(Ok(None)) => Err(Failure::Held),
-            Err(_) => Err(self.link.timed_out(&client).await),
+            Err(_) => Err(self.link.timed_out(&client)),
             Ok(Err(error)) => {
                 if link::is_refused(&error) {
                     ask.set_uncertain(before);
@@ -163,7 +163,7 @@ impl Server for Rows {
         let released = self.statements.release(&client, name, owner, token);
         match within(RELEASE_EACH, &client, released).await {
             Ok(Ok(())) => Ok(()),
-            Err(_) => Err(self.link.timed_out(&client).await),
+            Err(_) => Err(self.link.timed_out(&client)),
             Ok(Err(error)) => Err(self.link.failed(&client, &error, &self.statements).await),
         }
     }

@@ -30,8 +30,10 @@ mod wire;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use tokio::sync::oneshot;
 use tokio::time::timeout;
 use treewarden_base::lease::Token;
+use treewarden_base::task;
 
 use crate::access::Access;
 use crate::provider::{Ask, Exchange, Failure, Provider, Server, TOKENS_FROM, impl_lease};
@@ -67,8 +69,8 @@ impl ZooKeeper {
     /// support the kind of credentials.
     pub fn new(access: Access) -> Result<Self, SettingError> {
         let nodes = Nodes {
-            servers: Servers::new(access).map_err(SettingError::new)?,
-            current: tokio::sync::Mutex::default(),
+            servers: Arc::new(Servers::new(access).map_err(SettingError::new)?),
+            current: Arc::default(),
             folder: "/treewarden/leases".into(),
             tokens_from: TOKENS_FROM,
             sightings: Mutex::default(),
@@ -116,11 +118,13 @@ fn is_path(path: &str) -> bool {
     names.is_some_and(|names| names.split('/').all(is_name))
 }
 
+/// The connection, with the [number](Servers::current) of its member.
+type Current = tokio::sync::Mutex<Option<(usize, Arc<Connection>)>>;
+
 #[derive(Debug)]
 struct Nodes {
-    servers: Servers,
-    /// The connection, with the [number](Servers::current) of its member.
-    current: tokio::sync::Mutex<Option<(usize, Arc<Connection>)>>,
+    servers: Arc<Servers>,
+    current: Arc<Current>,
     folder: String,
     tokens_from: u64,
     sightings: Mutex<Sightings<Version>>,
@@ -277,27 +281,46 @@ impl Nodes {
 
     /// Returns a connection to the current member.
     async fn connection(&self) -> Result<Arc<Connection>, String> {
-        // While one task connects, the others wait for the same connection.
-        let mut current = self.current.lock().await;
-        let member = self.servers.current();
-        if let Some((connected, connection)) = current.take()
-            && connected == member
-            && !connection.is_closed()
-        {
-            *current = Some((connected, connection.clone()));
-            return Ok(connection);
-        }
-        let connection = Arc::new(self.servers.connect(member).await?);
-        *current = Some((member, connection.clone()));
-        Ok(connection)
+        // A caller may stop polling its future without dropping it, so a task takes the lock. The
+        // task ends when the caller gives up.
+        let (servers, current) = (self.servers.clone(), self.current.clone());
+        let (mut reply, connected) = oneshot::channel();
+        task::spawn(async move {
+            tokio::select! {
+                // The caller may have given up just now.
+                connection = connect(&servers, &current) => drop(reply.send(connection)),
+                () = reply.closed() => {}
+            }
+        });
+        let interrupted = |_| "the attempt to connect was interrupted".to_owned();
+        connected.await.map_err(interrupted)?
     }
+}
+
+/// Returns the open connection to the current member, or opens one.
+async fn connect(servers: &Servers, current: &Current) -> Result<Arc<Connection>, String> {
+    // While one task connects, the others wait for the same connection.
+    let mut current = current.lock().await;
+    let member = servers.current();
+    if let Some((connected, connection)) = current.take()
+        && connected == member
+        && !connection.is_closed()
+    {
+        *current = Some((connected, connection.clone()));
+        return Ok(connection);
+    }
+    let connection = Arc::new(servers.connect(member).await?);
+    *current = Some((member, connection.clone()));
+    Ok(connection)
 }
 
 #[cfg(test)]
 mod tests {
     use std::net::TcpListener;
 
+    use futures_util::FutureExt;
     use futures_util::future::join_all;
+    use treewarden_test_support::{free_port, soon};
 
     use super::*;
 
@@ -318,6 +341,16 @@ mod tests {
                 assert!(error.contains(&format!("{address}:")), "{address}: {error}");
             }
         }
+    }
+
+    #[tokio::test]
+    async fn caller_that_stops_polling_holds_up_no_other_caller() {
+        let address = format!("127.0.0.1:{}", free_port());
+        let leases = ZooKeeper::new(Access::at(address)).unwrap();
+        let nodes = &leases.provider.server;
+        let mut paused = Box::pin(nodes.connection());
+        assert!(paused.as_mut().now_or_never().is_none());
+        assert!(soon(nodes.connection()).await.is_err());
     }
 
     #[test]

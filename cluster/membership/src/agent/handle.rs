@@ -230,11 +230,25 @@ impl AgentHandle {
         &self,
         change: impl FnOnce(&mut Metadata),
     ) -> Result<(), CallError> {
-        let _turn = self.metadata_turn.lock().await;
+        // The caller may stop polling this future without dropping it. It therefore never waits for
+        // the turn, and hands it to the driver in the poll that has taken it.
+        let (slot, turn) = loop {
+            let slot = self.commands.reserve().await;
+            let slot = slot.map_err(|_| CallError::Stopped)?;
+            if let Ok(turn) = self.metadata_turn.clone().try_lock_owned() {
+                break (slot, turn);
+            }
+
+            // The driver handles commands in order, so this one follows the change that has the turn.
+            drop(slot);
+            self.call(Command::Stats).await?;
+        };
+
         let mut metadata = self.metadata();
         change(&mut metadata);
-        self.call(|reply| Command::SetMetadata(metadata, reply))
-            .await?
+        let (reply, answer) = oneshot::channel();
+        slot.send(Command::SetMetadata(metadata, turn, reply));
+        answer.await.map_err(|_| CallError::Stopped)?
     }
 
     /// Declares the current process of a member permanently down.

@@ -15,6 +15,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::{RemoteMessage, RemoteRef, RemoteTellError};
 use treewarden_entities::ShardId;
 use treewarden_entities::internal::{RemoteShards, Session, Telling, Undelivered};
+use treewarden_persistence::keep_polled;
 use treewarden_runtime::plumbing::erased;
 use treewarden_runtime::{MessageContext, TellError};
 
@@ -161,18 +162,21 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
         let mut news: Option<watch::Receiver<()>> = None;
         loop {
-            let Ok(mut route) = timeout_at(deadline, self.queue(range).lock()).await else {
-                return Err(TellError::Full(envelope.message));
+            // An ingress always polls its future, but a caller may stop doing so.
+            let attempt = if is_ingress {
+                self.attempt_in_turn(range, envelope, seen, deadline).await
+            } else {
+                let kind = self.myself();
+                keep_polled(
+                    async move { kind.attempt_in_turn(range, envelope, seen, deadline).await },
+                )
+                .await
             };
-            // Pending messages were accepted earlier, so this one may only follow them.
-            if self.send_pending(range, &mut route).await {
-                match self.attempt(range, &mut route, envelope, seen).await {
-                    Attempt::Done(result) => return result.map(|()| Forwarded::Sent),
-                    Attempt::Here(envelope) => return Ok(Forwarded::Here(envelope)),
-                    Attempt::Later(back) => envelope = back,
-                }
+            match attempt {
+                Attempt::Done(result) => return result.map(|()| Forwarded::Sent),
+                Attempt::Here(envelope) => return Ok(Forwarded::Here(envelope)),
+                Attempt::Later(back) => envelope = back,
             }
-            drop(route);
 
             // After a redirected move, this node's handoff request is queued behind the messages
             // that the previous owner forwards to this ingress, so waiting would deadlock.
@@ -193,6 +197,25 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             }
             let _ = timeout_at(deadline.min(now + RETRY_PAUSE), news.changed()).await;
         }
+    }
+
+    /// Waits until `deadline` for the route lock, and then makes one [attempt](Self::attempt).
+    async fn attempt_in_turn(
+        &self,
+        range: Range,
+        envelope: Envelope<K, M>,
+        seen: u64,
+        deadline: Instant,
+    ) -> Attempt<K, M> {
+        let Ok(mut route) = timeout_at(deadline, self.queue(range).lock()).await else {
+            return Attempt::Done(Err(TellError::Full(envelope.message)));
+        };
+
+        // Pending messages were accepted earlier, so this one may only follow them.
+        if !self.send_pending(range, &mut route).await {
+            return Attempt::Later(envelope);
+        }
+        self.attempt(range, &mut route, envelope, seen).await
     }
 
     /// Returns whether an ingress would deadlock if it waited for this range to open.

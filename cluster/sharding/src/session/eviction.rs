@@ -7,6 +7,9 @@
 //! 4. The database agrees only if the last renewal is 300 ms old.
 //! 5. The next owner of a range makes no outside call until the session would have expired.
 //!
+//! On a slow database, every reply would wait for a renewal. The node therefore renews its session
+//! for a longer time, and that extension adds to the times in rules 2 and 4.
+//!
 //! The [machine](super::machine) has the first two rules, and its tests check all five exhaustively.
 
 use std::time::Duration;

@@ -32,7 +32,7 @@ use treewarden_cluster::membership::NodeId;
 
 pub(crate) use self::expiry::Expiry;
 use self::expiry::Renewed;
-use self::machine::{Change, Machine, Next};
+use self::machine::{Change, Latencies, Machine, Next};
 use crate::state::NodeState;
 use crate::table::Owner;
 
@@ -116,6 +116,7 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
 
         // This is the deadline that the entities check. It is `None` until the session has begun.
         let mut expiry: Option<Renewed> = None;
+        let mut latencies = Latencies::default();
         loop {
             // In this order, a pause between the two readings only shortens a confirmation.
             let unbroken_now = unbroken();
@@ -124,11 +125,16 @@ pub(crate) async fn keep<F: Future<Output = ()>>(
 
             let mut change = match machine.next(now) {
                 Next::Ask(within) => {
+                    let ttl = machine.extend(latencies.extension(ttl));
                     let asked = timeout(within, leases.acquire(&name, &holder, ttl)).await;
                     // `None` tells the machine that the request has timed out.
                     let answer = asked.ok();
-                    if let Some(Err(error)) = &answer {
-                        tracing::debug!(lease = name, %error, "failed to acquire or renew the session");
+                    match &answer {
+                        Some(Ok(_)) => latencies.record(clock.now() - now),
+                        Some(Err(error)) => {
+                            tracing::debug!(lease = name, %error, "failed to acquire or renew the session");
+                        }
+                        None => {}
                     }
 
                     // The holder may be this node's previous session.

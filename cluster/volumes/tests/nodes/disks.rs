@@ -76,8 +76,16 @@ fn node_whose_replicas_do_not_open_leaves_the_planning_to_others() {
     let releasing = leases.release(name, "test", token.unwrap());
     voters[0].run(releasing).unwrap();
 
-    let _hanging = Part::start("a", scratch.path(), &voters, only_replica);
-    std::thread::sleep(Duration::from_secs(3));
+    // A node that asked for the lease at its start would have it after these later requests.
+    let hanging = Part::start("a", scratch.path(), &voters, only_replica);
+    let own_leases = hanging.consensus.leases();
+    for other in ["one", "two", "three"] {
+        treewarden_test_support::until_blocking("the node gets another lease", || {
+            hanging
+                .run(own_leases.acquire(other, "test", DEADLINE))
+                .is_ok()
+        });
+    }
     assert!(acquire().is_ok());
 
     // This ends the hanging call.

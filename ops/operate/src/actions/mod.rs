@@ -146,8 +146,10 @@ impl Operate {
 
         // An action for programs, such as a heartbeat, is not recorded in the audit log or the
         // events. It runs in the caller's task, because it must not depend on the system's runtime,
-        // which may be busy.
-        if action.is_for_programs {
+        // which may be busy. The JSON form of an operator's action is recorded as that action.
+        let verb = action.verb.strip_suffix(".json").unwrap_or(action.verb);
+        let is_for_operators = |other: &Action| other.verb == verb && !other.is_for_programs;
+        if action.is_for_programs && !offered.iter().any(is_for_operators) {
             return action.act(order).await.map_err(ActError::Failed);
         }
 
@@ -159,14 +161,14 @@ impl Operate {
                 "" => String::new(),
                 value => format!(" {value}"),
             };
-            let what = format!("{}{value}, by {}", action.verb, order.by);
+            let what = format!("{verb}{value}, by {}", order.by);
             tracing::info!(target: AUDIT, path = %action.path, "{what}");
             operate.note(&action, "action.begun", Severity::Info, what.clone());
 
             let result = PROGRESS.scope(progress, action.act(order)).await;
             let (kind, severity, summary) = match &result {
                 // Stored data must not remain in the history after its entity is purged.
-                Ok(output) if output.contains('\n') || returns_stored_data(&action) => {
+                Ok(output) if output.contains('\n') || returns_stored_data(&action.path, verb) => {
                     let lines = output.lines().count();
                     ("action.done", Severity::Info, format!("{lines} lines"))
                 }
@@ -191,9 +193,20 @@ impl Operate {
     }
 }
 
-fn returns_stored_data(action: &Action) -> bool {
-    action.path.starts_with("entities/")
-        && matches!(action.verb, "call" | "events" | "inspect" | "keys")
+/// Returns whether an action needs no confirmation.
+fn is_read_only(action: &Action) -> bool {
+    // Deprecated: a program of release 0.1.6 declares this with the last sentence of the effect.
+    let is_own_sentence = |before: &str| {
+        !before
+            .trim_end_matches(' ')
+            .ends_with(char::is_alphanumeric)
+    };
+    let before = action.effect.strip_suffix("Changes nothing.");
+    action.is_read_only || before.is_some_and(is_own_sentence)
+}
+
+fn returns_stored_data(path: &str, verb: &str) -> bool {
+    path.starts_with("entities/") && matches!(verb, "call" | "events" | "inspect" | "keys")
 }
 
 /// Removes control characters from an operator's name, and truncates it.

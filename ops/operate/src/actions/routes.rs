@@ -110,7 +110,7 @@ async fn offered(
         let input = input.map(|input| json!({ "label": input.label, "now": input.now }));
         json!({
             "path": &*action.path, "verb": action.verb, "effect": action.effect, "input": input,
-            "is_read_only": action.is_read_only,
+            "is_read_only": super::is_read_only(action),
         })
     };
     let actions = operate.actions(&place.path);

@@ -1,11 +1,13 @@
 //! The operator's actions: `keys`, `events` and `delete` of each entity type, and `purge`.
 //!
 //! A page has one line of JSON for each entry. If there is another page, its last line is
-//! `next: VALUE`, with the value that requests it.
+//! `next: VALUE`, with the value that requests it. For programs, `keys.json` and `events.json`
+//! return a page as an object.
 
 use std::sync::{Arc, Weak};
 
-use serde_json::Value;
+use futures_util::TryFutureExt;
+use serde_json::{Value, json};
 use treewarden_runtime::{Action, ActionOrder, Failure};
 
 use super::pages::PAGE_MAX;
@@ -41,27 +43,55 @@ pub trait Operations: Send + Sync + 'static {
     fn purge(self: Arc<Self>) -> impl Future<Output = Result<(), AdminError>> + Send;
 }
 
-/// Returns the actions of one entity type.
-pub fn entity_actions<O: Operations>(admin: &Weak<O>, kind: &str) -> [Action; 3] {
-    let path = format!("entities/{kind}");
-    let name = kind.to_owned();
-    let effect = "Lists the keys of the stored entities. Changes nothing.";
-    let list = move |admin, value| keys(admin, name.clone(), value);
-    let list = action(admin, (&path, "keys", effect), list).read_only();
+/// The entries of a page as lines of JSON, and the value that requests the next page.
+struct Page {
+    lines: Vec<String>,
+    next: Option<Value>,
+}
 
-    let effect = "Shows the stored events of an entity. Changes nothing.";
-    let name = kind.to_owned();
-    let show = move |admin, value| events(admin, name.clone(), value);
-    let show = action(admin, (&path, "events", effect), show).read_only();
+impl Page {
+    fn into_text(mut self) -> String {
+        self.lines
+            .extend(self.next.map(|next| format!("next: {next}")));
+        self.lines.join("\n")
+    }
+
+    fn into_json(self) -> String {
+        let next = self.next.map(|next| next.to_string());
+        json!({ "lines": self.lines, "next": next }).to_string()
+    }
+}
+
+/// Returns the actions of one entity type.
+pub fn entity_actions<O: Operations>(admin: &Weak<O>, kind: &str) -> [Action; 5] {
+    let path = format!("entities/{kind}");
+    let list = |verb, format: fn(Page) -> String| {
+        let effect = "Lists the keys of the stored entities. Changes nothing.";
+        let name = kind.to_owned();
+        action(admin, (&path, verb, effect), move |admin, value| {
+            keys(admin, name.clone(), value).map_ok(format)
+        })
+        .read_only()
+    };
+    let show = |verb, format: fn(Page) -> String| {
+        let effect = "Shows the stored events of an entity. Changes nothing.";
+        let name = kind.to_owned();
+        action(admin, (&path, verb, effect), move |admin, value| {
+            events(admin, name.clone(), value).map_ok(format)
+        })
+        .read_only()
+    };
 
     let effect = "Permanently deletes an entity, with its events, snapshots and timers.";
     let name = kind.to_owned();
     let erase = move |admin, key| delete(admin, name.clone(), key);
     let erase = action(admin, (&path, "delete", effect), erase);
     [
-        list.input("nothing, or the last key of the previous page", ""),
-        show.input("its key", ""),
+        list("keys", Page::into_text).input("nothing, or the last key of the previous page", ""),
+        show("events", Page::into_text).input("its key", ""),
         erase.input("its key", ""),
+        list("keys.json", Page::into_json).for_programs(),
+        show("events.json", Page::into_json).for_programs(),
     ]
 }
 
@@ -95,17 +125,16 @@ where
 }
 
 /// The value is empty, or a key with or without JSON quotes.
-async fn keys<O: Operations>(
-    admin: Arc<O>,
-    kind: String,
-    value: String,
-) -> Result<String, Failure> {
+async fn keys<O: Operations>(admin: Arc<O>, kind: String, value: String) -> Result<Page, Failure> {
     let after = Some(value).filter(|value| !value.is_empty());
     let after = after.map(|value| serde_json::from_str::<String>(&value).unwrap_or(value));
     let page = admin.keys(kind, after, PAGE_MAX).await?;
     let keys = page.keys.into_iter();
     let lines = keys.map(|key| Value::from(key).to_string());
-    Ok(text(lines.collect(), page.next.map(Value::from)))
+    Ok(Page {
+        lines: lines.collect(),
+        next: page.next.map(Value::from),
+    })
 }
 
 /// The value is a key, or the JSON array of a key and a sequence number.
@@ -113,7 +142,7 @@ async fn events<O: Operations>(
     admin: Arc<O>,
     kind: String,
     value: String,
-) -> Result<String, Failure> {
+) -> Result<Page, Failure> {
     let (key, from) = serde_json::from_str::<(String, u64)>(&value).unwrap_or((value, 1));
     let page = admin.events(kind.clone(), key.clone(), from, PAGE_MAX);
     let page = page.await?;
@@ -122,7 +151,10 @@ async fn events<O: Operations>(
     }
     let lines = page.events.iter().map(StoredEvent::to_json).collect();
     let next = page.next.map(|next| vec![Value::from(key), next.into()]);
-    Ok(text(lines, next.map(Value::Array)))
+    Ok(Page {
+        lines,
+        next: next.map(Value::Array),
+    })
 }
 
 async fn delete<O: Operations>(
@@ -138,9 +170,4 @@ async fn delete<O: Operations>(
     } else {
         "the entity is deleted; the action purge removes its bytes from the disks".into()
     })
-}
-
-fn text(mut lines: Vec<String>, next: Option<Value>) -> String {
-    lines.extend(next.map(|next| format!("next: {next}")));
-    lines.join("\n")
 }

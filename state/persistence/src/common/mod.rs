@@ -8,6 +8,7 @@ pub(crate) mod identity;
 pub(crate) mod index_step;
 pub(crate) mod names;
 pub(crate) mod pacer;
+pub(crate) mod polled;
 pub(crate) mod recent;
 pub(crate) mod record;
 pub(crate) mod results;

@@ -13,6 +13,7 @@ use super::link::{Attempt, Link};
 use super::right::{self, Right, new_stamp};
 use super::schema::Format;
 use super::{format1, format2};
+use crate::common::polled::keep_polled;
 use crate::storage::StorageErrorKind::{Failed, NotFound};
 use crate::storage::{DurableEnd, Epoch, FileInfo, FileName};
 
@@ -97,12 +98,16 @@ impl Link {
         // completes before the next one of this process starts, and cannot fence it.
         let key = (self.schema.clone(), self.store.clone());
         let claims = self.server.claims.get(key, Mutex::default);
-        let turn = claims.lock_owned().await;
-        let claiming = self.request(move |attempt| {
-            let _turn = &turn;
-            claim(attempt, floor, stamp)
-        });
-        claiming.await
+        let link = self.clone();
+        keep_polled(async move {
+            let turn = claims.lock_owned().await;
+            let claiming = link.request(move |attempt| {
+                let _turn = &turn;
+                claim(attempt, floor, stamp)
+            });
+            claiming.await
+        })
+        .await
     }
 
     /// Makes a change durably, and returns the right that holds afterwards.

@@ -8,6 +8,7 @@ use super::failure::Failure;
 use super::link::Link;
 use super::operations::{Chunks, Read};
 use super::{block_on, storage_error};
+use crate::common::polled::keep_polled;
 use crate::storage::StorageErrorKind::{Failed, NotFound};
 use crate::storage::{
     AsyncReader, FileName, FileRange, RangeReader, Reader, Revocable, StorageError, StorageFuture,
@@ -176,14 +177,25 @@ impl File<'_> {
 
     /// Returns the block at `start`, with at least `length` bytes if the file has that many.
     async fn block(&self, start: u64, length: usize) -> Result<Block, Failure> {
-        let cache = &self.link.cache;
-        let is_enough = |block: &Block| block.len() >= length;
-        if let Some(block) = cache.block(self.id, start).filter(is_enough) {
+        let cached = self.link.cache.block(self.id, start);
+        if let Some(block) = cached.filter(|block| block.len() >= length) {
             return Ok(block);
         }
+
+        // The other readers of the store wait for this fetch.
+        let (link, name, id) = (self.link.clone(), self.name.clone(), self.id);
+        keep_polled(async move {
+            let (link, name) = (&link, &name);
+            File { link, name, id }.fetch_block(start, length).await
+        })
+        .await
+    }
+
+    async fn fetch_block(&self, start: u64, length: usize) -> Result<Block, Failure> {
+        let cache = &self.link.cache;
         let _fetching = cache.fetching.lock().await;
         let cached = cache.block(self.id, start).unwrap_or_default();
-        if is_enough(&cached) {
+        if cached.len() >= length {
             return Ok(cached);
         }
         // Only the bytes that were appended since are fetched.

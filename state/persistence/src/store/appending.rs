@@ -11,6 +11,7 @@ use tokio::sync::oneshot;
 use super::Store;
 use super::queue::Request;
 use crate::common::error::AppendError;
+use crate::common::polled::keep_polled;
 use crate::common::transaction::{Outcome, Transaction};
 use crate::pool::{Task, block_on};
 
@@ -76,7 +77,8 @@ impl Appending {
             };
         }
 
-        // Otherwise the future owns the request, so dropping it discards the append.
+        // Otherwise the future owns the request, so dropping it discards the append. While it
+        // waits, it collects capacity that the later appends need.
         let store = store.clone();
         let queueing = async move {
             if store.inner.queue.reserve(weight).await {
@@ -87,7 +89,7 @@ impl Appending {
         };
         Self {
             stage: Stage::Waiting(Waiting {
-                queueing: Box::pin(queueing),
+                queueing: Box::pin(keep_polled(queueing)),
                 outcome: Some(outcome),
             }),
             writer,

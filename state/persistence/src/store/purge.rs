@@ -20,6 +20,7 @@ use tokio::time::Instant;
 use super::{Appending, Store};
 use crate::common::error::{AppendError, ReadError};
 use crate::common::index_step;
+use crate::common::polled::keep_polled;
 use crate::common::transaction::Submit;
 use crate::common::transaction::{Committed, Outcome, Transaction};
 use crate::log::index;
@@ -83,6 +84,12 @@ impl Store {
     ///
     /// Dropping the future stops the purge, at the latest after the current file.
     pub async fn purge(&self, timeout: Duration) -> Result<(), PurgeError> {
+        // Its steps hold the lock that compaction and other purges need.
+        let store = self.clone();
+        keep_polled(async move { store.purge_in_steps(timeout).await }).await
+    }
+
+    async fn purge_in_steps(&self, timeout: Duration) -> Result<(), PurgeError> {
         // Followers remove their derived data when they read a deletion, so they go first.
         let waiting_since = Instant::now();
         let last = self.finish_segment().await?;

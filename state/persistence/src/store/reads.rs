@@ -10,6 +10,7 @@ use tokio::sync::Semaphore;
 use treewarden_base::env;
 
 use super::Store;
+use crate::common::polled::keep_polled;
 use crate::pool::{self, Lane};
 use crate::storage::closing;
 
@@ -83,7 +84,7 @@ impl Store {
         let work: Pin<Box<dyn Future<Output = T> + Send>> = Box::pin(work);
         async move {
             if self.is_inline() || self.inner.shared.reader.as_async().is_some() {
-                return work.await;
+                return keep_polled(work).await;
             }
             let reads = Reads::on(self.inner.reads.lane);
             reads.run(work).await

@@ -4,6 +4,7 @@ mod activation;
 mod damage;
 mod fixture;
 mod rollback;
+mod unpolled;
 
 use std::time::Duration;
 

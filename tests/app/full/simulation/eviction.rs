@@ -411,6 +411,95 @@ fn link_fault_evicts_no_replica_however_slow_the_database_is() {
     }
 }
 
+/// Returns, for each seed, the slowest write to active entities behind links that are reset.
+fn slowest_writes_behind_reset_links(
+    settings: &'static [bool],
+    latency: Duration,
+) -> Vec<Duration> {
+    let slowest = Mutex::new(Vec::new());
+    seeds().run(async || {
+        let mut cluster = start(settings).await;
+        let meters = cluster.node(0).meters.clone();
+        let remote_keys = (0..1000).filter(|key| cluster.owner(key) == Some(2));
+        let keys: Vec<u32> = remote_keys.take(4).collect();
+        for key in &keys {
+            meters.of(*key).count().await.unwrap();
+        }
+        cluster.database().unwrap().set_latency(latency);
+        sleep(5 * SECOND).await;
+
+        // The fault loses the replies to these writes. Their repetitions need no statement, so
+        // they show any wait for a renewal.
+        let writes = join_all(keys.iter().map(async |key| {
+            let started = Instant::now();
+            assert_eq!(meters.of(*key).count().await, Ok(2));
+            started.elapsed()
+        }));
+        let fault = async {
+            sleep(latency / 2).await;
+            cluster.inject(2, NodeFault::RejectsTcp);
+            sleep(SECOND).await;
+            cluster.repair(2).await.unwrap();
+        };
+        let (writes, ()) = tokio::join!(writes, fault);
+        slowest.lock().unwrap().extend(writes.into_iter().max());
+    });
+    slowest.into_inner().unwrap()
+}
+
+#[test]
+fn link_fault_is_no_slower_with_the_setting_at_any_latency() {
+    /// The two clusters send different packets, so they draw different random delays.
+    const JITTER: Duration = Duration::from_millis(100);
+
+    for millis in [180, 400, 700, 900] {
+        let latency = Duration::from_millis(millis);
+        let on = slowest_writes_behind_reset_links(&[true; 3], latency);
+        let off = slowest_writes_behind_reset_links(&[false; 3], latency);
+        println!("{latency:?}: {on:?} against {off:?}");
+        for (on, off) in on.into_iter().zip(off) {
+            assert!(on <= off + JITTER, "{latency:?}: {on:?} against {off:?}");
+        }
+    }
+}
+
+#[test]
+fn reads_wait_for_no_renewal_on_a_slow_database() {
+    seeds().run(async || {
+        let cluster = start(&[true; 2]).await;
+        let meter = cluster.node(0).meters.of(key_of(&cluster, 1));
+        meter.count().await.unwrap();
+
+        for millis in [180, 400, 700, 900] {
+            let latency = Duration::from_millis(millis);
+            cluster.database().unwrap().set_latency(latency);
+            sleep(5 * SECOND).await;
+            for _ in 0..20 {
+                assert_eq!(meter.total().timeout(SECOND / 20).await, Ok(1), "{millis}");
+                sleep(SECOND / 10).await;
+            }
+        }
+    });
+}
+
+#[test]
+fn replica_with_an_extended_session_is_not_evicted_while_it_replies() {
+    seeds().run(async || {
+        let mut cluster = start(&[true; 3]).await;
+        let key = key_of(&cluster, 2);
+        let [near, far] = [0, 2].map(|node| cluster.node(node).meters.of(key));
+        near.count().await.unwrap();
+        cluster.database().unwrap().set_latency(SECOND * 9 / 10);
+        sleep(5 * SECOND).await;
+
+        // The peers find a quick database, and ask for the eviction during the extension.
+        cluster.database().unwrap().set_latency(Duration::ZERO);
+        make_look_dead(&mut cluster, 2);
+        assert_eq!(near.count().await, Ok(2));
+        assert_ne!(far.total().timeout(SECOND / 2).await, Ok(1));
+    });
+}
+
 fn starts_of_the_activity(cluster: &Cluster, node: usize) -> usize {
     let events = cluster.node(node).outside.events("activity");
     events.iter().filter(|event| *event == "starts").count()

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use tokio::sync::oneshot;
+use tokio::sync::{OwnedMutexGuard, oneshot};
 
 use super::Driver;
 use crate::agent::error::CallError;
@@ -20,7 +20,8 @@ pub(super) type Answer = oneshot::Sender<Result<(), CallError>>;
 /// A request to the driver task. A caller that no longer waits for the reply is not an error.
 #[derive(Debug)]
 pub(in crate::agent) enum Command {
-    SetMetadata(Metadata, Answer),
+    /// The guard keeps the next change from reading the metadata before this one is applied.
+    SetMetadata(Metadata, OwnedMutexGuard<()>, Answer),
     Down(NodeName, Answer),
     /// Posts a notice with this name and payload. The reply is the notice's number.
     Post(String, Vec<u8>, oneshot::Sender<Result<u64, CallError>>),
@@ -50,15 +51,16 @@ impl<T: DatagramTransport> Driver<T> {
     pub(super) fn obey(&mut self, command: Command) {
         let now = self.clock.now();
         match command {
-            Command::SetMetadata(metadata, answer) => {
+            Command::SetMetadata(metadata, turn, answer) => {
                 let outcome = self.machine.set_metadata(now, metadata);
 
-                // The view is updated before the reply, because `AgentHandle::change_metadata`
-                // bases the next change on it.
+                // The view is updated before the turn ends, because
+                // `AgentHandle::change_metadata` bases the next change on it.
                 let mut view = lock(&self.view);
                 view.my_metadata = self.machine.record().metadata.clone();
                 view.my_metadata_changed.send_replace(());
                 drop(view);
+                drop(turn);
                 let _ = answer.send(outcome.map_err(CallError::Refused));
             }
             Command::Down(name, answer) => {

@@ -32,6 +32,7 @@ enum Rules {
     EvictsWithoutConsent,
     CountsFromReply,
     CommitsRenew,
+    IgnoresExtension,
     WithoutRowLock,
     NeedsConfirmationNow,
     RepeatsCallsAtOnce,
@@ -231,18 +232,26 @@ impl Search {
     }
 
     fn renewals(&mut self, state: &State, owner: &Owner) {
+        let is_extended =
+            !owner.machine.asked_extension.is_zero() && self.rules != Rules::IgnoresExtension;
         let is_early = NOW - owner.machine.asked_at < TICK * PROMISED;
         match owner.renewal {
-            None => self.owner_step(state, |owner| {
-                if let Next::Ask(_) = owner.machine.next(NOW) {
-                    owner.renewal = Some(Renewal::Sent);
+            None => {
+                // In the hostile world, any renewal may have an extension.
+                for ticks in 0..=u32::from(self.world == World::Hostile) {
+                    self.owner_step(state, |owner| {
+                        if let Next::Ask(_) = owner.machine.next(NOW) {
+                            owner.machine.extend(TICK * ticks);
+                            owner.renewal = Some(Renewal::Sent);
+                        }
+                    });
                 }
-            }),
+            }
             Some(Renewal::Sent) if state.session == 0 || state.has_failed_over => {
                 self.owner_step(state, |owner| owner.renewal = Some(Renewal::Refused));
             }
             Some(Renewal::Sent) => self.step(state, |next| {
-                next.session = SESSION;
+                next.session = next.session.max(SESSION + u32::from(is_extended));
                 next.term = if next.term > 0 { TERM } else { 0 };
                 next.owner.as_mut().unwrap().renewal = Some(Renewal::Granted);
             }),
@@ -265,8 +274,9 @@ impl Search {
             }
             let change = owner.machine.answered(NOW, answer);
 
-            // The next request overwrites this time, so states that differ only in it are equal.
+            // The next request overwrites these times, so states that differ only in them are equal.
             owner.machine.asked_at = Duration::ZERO;
+            owner.machine.asked_extension = Duration::ZERO;
             owner.machine.ask_at = owner.machine.ask_at.max(NOW);
             owner.renewal = None;
             next.owner.take_if(|_| change == Change::Ended);
@@ -418,6 +428,7 @@ fn search_finds_each_careless_variant() {
         (Rules::EvictsWithoutConsent, &[Flaw::StaleRead]),
         (Rules::CountsFromReply, &[Flaw::StaleRead]),
         (Rules::CommitsRenew, &[Flaw::StaleRead]),
+        (Rules::IgnoresExtension, &[Flaw::StaleRead]),
         (Rules::WithoutRowLock, &[Flaw::StaleRead]),
         (Rules::NeedsConfirmationNow, &[Flaw::Starves]),
         (Rules::RepeatsCallsAtOnce, &[Flaw::OverlappingCalls]),

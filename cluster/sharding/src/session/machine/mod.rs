@@ -45,7 +45,10 @@ pub(crate) struct Machine {
     renewal_timeout: Duration,
     /// The token, and when the last request that succeeded was sent.
     has: Option<(Token, Duration)>,
+    /// The [extension](Self::extend) of the last request that succeeded.
+    granted_extension: Duration,
     asked_at: Duration,
+    asked_extension: Duration,
     ask_at: Duration,
 }
 
@@ -57,7 +60,9 @@ impl Machine {
             is_evictable: false,
             renewal_timeout: ttl / 3,
             has: None,
+            granted_extension: Duration::ZERO,
             asked_at: Duration::ZERO,
+            asked_extension: Duration::ZERO,
             ask_at: Duration::ZERO,
         }
     }
@@ -77,10 +82,21 @@ impl Machine {
     /// Returns the time before which the session was certainly not evicted, or `None` if it cannot
     /// be. A handler that has started earlier may reply, even if that time has passed.
     pub(crate) fn confirmed_until(&self) -> Option<Duration> {
-        let until = self
-            .has
-            .map_or(Duration::ZERO, |(_, since)| since + CONFIRMED_FOR);
+        // The extension has the same margin for a slow clock.
+        let span = CONFIRMED_FOR + self.granted_extension - self.granted_extension / 30;
+        let until = self.has.map_or(Duration::ZERO, |(_, since)| since + span);
         self.is_evictable.then_some(until)
+    }
+
+    /// Returns the TTL for the request that [`next`](Self::next) has just demanded.
+    ///
+    /// An eviction cuts off only a fixed part of a lease, so a renewal with a longer TTL postpones
+    /// it by `extension`. The node's own deadlines do not change.
+    pub(crate) fn extend(&mut self, extension: Duration) -> Duration {
+        if self.is_evictable && self.has.is_some() {
+            self.asked_extension = extension;
+        }
+        self.ttl + self.asked_extension
     }
 
     pub(crate) fn next(&mut self, now: Duration) -> Next {
@@ -88,6 +104,7 @@ impl Machine {
             return Next::Sleep(self.ask_at - now);
         }
         self.asked_at = now;
+        self.asked_extension = Duration::ZERO;
         Next::Ask(match self.has {
             // The first request may have to connect first.
             None => self.ttl / 2,
@@ -148,7 +165,27 @@ impl Machine {
 
     fn keep(&mut self, token: Token) {
         self.has = Some((token, self.asked_at));
+        self.granted_extension = self.asked_extension;
         self.ask_at = self.asked_at + self.interval;
+    }
+}
+
+/// How long the last two successful requests have taken.
+#[derive(Default)]
+pub(crate) struct Latencies([Duration; 2]);
+
+impl Latencies {
+    pub(crate) fn record(&mut self, latency: Duration) {
+        self.0 = [self.0[1], latency];
+    }
+
+    /// Returns the [extension](Machine::extend) with which a renewal confirms the session until the
+    /// next one has been answered, so that no reply waits. It is zero on a quick database.
+    pub(crate) fn extension(&self, ttl: Duration) -> Duration {
+        // An extension also delays a failover. A single stall therefore causes none, and it covers
+        // only the latencies with which a session can be kept.
+        let latency = self.0[0].min(self.0[1]).min(ttl / 3);
+        (2 * latency + latency / 4).saturating_sub(CONFIRMED_FOR)
     }
 }
 
@@ -211,6 +248,16 @@ mod tests {
             assert_eq!(machine.answered(ms(1310), Some(answer)), Change::Ended);
             assert_eq!(machine.lapses_at(), Duration::ZERO);
         }
+    }
+
+    #[test]
+    fn only_lasting_slowness_extends_a_renewal() {
+        let mut latencies = Latencies::default();
+        let extensions = [100, 100, 2000, 400, 2000, 2000, 100].map(|latency| {
+            latencies.record(ms(latency));
+            latencies.extension(TTL).as_millis()
+        });
+        assert_eq!(extensions, [0, 0, 0, 610, 610, 1510, 0]);
     }
 
     #[test]

@@ -64,7 +64,7 @@ function confirmAction(action, token) {
   }
 }
 
-/** These actions only start their work. The hidden action `progress` of the same path reports on it. */
+/** These actions only start their work. The hidden action `progress.json` of the same path reports on it. */
 const STARTS_WORK = /^(start backup\/|upgrade\S* formats\/|(remove|replace) nodes$)/;
 const oneSecond = () => new Promise((resolve) => setTimeout(resolve, 1000));
 
@@ -81,12 +81,10 @@ async function followWork(path, progress, show) {
   for (;; await oneSecond()) {
     const said = await progress();
     // A migration continues while its status is unavailable.
-    const text = said?.done ?? (path.startsWith("formats/") ? said?.error : null);
-    if (text == null) return said;
-    const [state, first, second] = text.split(" ");
-    if (state === "done:") return { done: text.slice(6) };
-    if (state === "done") return { done: `took the ${second} backup ${first}` };
-    show(state === "running" ? `copied ${first} of ${second} ranges` : text);
+    if (said?.done == null && !(said?.error && path.startsWith("formats/"))) return said;
+    const { is_done, text } = said.done == null ? { text: said.error } : JSON.parse(said.done);
+    if (is_done) return { done: text };
+    show(text);
   }
 }
 
@@ -106,13 +104,15 @@ async function act(action, { value: entered, by, token }) {
     const answer = await api(target, { method: "POST", headers, body: order && JSON.stringify({ path: action.path, by, ...order }) });
     return answer?.status < 500 ? answer.json().catch(() => null) : null;
   };
-  let said = await post("actions?async=true", { verb: action.verb, value });
+  const isBackup = title.startsWith("start backup/");
+  let said = await post("actions?async=true", { verb: isBackup ? "start.json" : action.verb, value });
   while (said?.run) {
     show(said.progress);
     said = await retried(() => post(`actions/wait?run=${said.run}`), show);
   }
   if (said?.done && STARTS_WORK.test(title)) {
-    const order = { verb: "progress", value: said.done.split(" ").at(-1) };
+    // A backup is named by its run, and a removal by the old node, which is the first word of its value.
+    const order = { verb: "progress.json", value: isBackup ? JSON.parse(said.done).run : value.trim().split(/\s+/)[0] };
     said = await followWork(action.path, () => retried(() => post("actions", order), show), show);
   }
   if (said?.done == null) {

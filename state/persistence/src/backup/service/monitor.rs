@@ -1,8 +1,9 @@
 //! The metrics, the health check, the audit entry and the actions of [`Backups`](super::Backups).
 //!
-//! `treewarden backup` depends on the texts of the actions. The reply to `start` ends with the
-//! number of the run. The reply to `progress` is `running PARTS_DONE PARTS BYTES` or
-//! `done ID KIND JOURNALS BYTES DIRECTORY`, and a failed run is an error.
+//! `treewarden backup` uses the actions `start.json` and `progress.json`. Its earlier releases
+//! depend on texts: the reply to `start` ends with the number of the run, and the reply to
+//! `progress` is `running PARTS_DONE PARTS BYTES` or `done ID KIND JOURNALS BYTES DIRECTORY`. A
+//! failed run is an error.
 
 use std::collections::VecDeque;
 use std::future::ready;
@@ -10,6 +11,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, UNIX_EPOCH};
 
+use serde_json::json;
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
@@ -107,24 +109,33 @@ fn setup(inner: &Inner) -> Setup {
 
 fn actions(inner: Arc<Inner>) -> Vec<Action> {
     let path = path(&inner);
-    let started = inner.clone();
     let starts = "Starts a backup of the whole service into its configured directory, and then \
                   removes expired backups. In a cluster, writes pause briefly. The command \
                   `treewarden backup` also waits for the result.";
-    let start = Action::new(&*path, "start", starts, move |order| {
-        let inner = started.clone();
-        async move { start(inner, order.value.trim()) }
-    });
-    let progress = Action::new(path, "progress", "Shows a run.", move |order| {
-        ready(progress(&inner, &order.value))
-    });
+    let starting = |verb, format: fn(String) -> String| {
+        let inner = inner.clone();
+        Action::new(&*path, verb, starts, move |order| {
+            let inner = inner.clone();
+            async move { start(inner, order.value.trim()).map(format) }
+        })
+    };
+    let polling = |verb, format: fn(&Status) -> String| {
+        let inner = inner.clone();
+        Action::new(&*path, verb, "Shows a run.", move |order| {
+            ready(status(&inner, &order.value).map(|status| format(&status)))
+        })
+    };
+
     vec![
-        start.input("incremental or full", "incremental"),
-        progress.for_programs(),
+        starting("start", |run| format!("started the run {run}"))
+            .input("incremental or full", "incremental"),
+        starting("start.json", |run| json!({ "run": run }).to_string()).for_programs(),
+        polling("progress", Status::to_text).for_programs(),
+        polling("progress.json", Status::to_json).for_programs(),
     ]
 }
 
-/// Starts a backup in the background, and returns a reply that ends with the number of its run.
+/// Starts a backup in the background, and returns the number of its run.
 /// Fails if the oldest of [`RUNS_MAX`] remembered runs is still unfinished.
 fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     if !["incremental", "full"].contains(&kind) {
@@ -154,18 +165,76 @@ fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     drop(runs);
 
     // The backup outlives this request. The client polls `progress` with the run's number.
-    let reply = format!("started the run {}", run.number);
+    let number = run.number.clone();
     let is_full = kind == "full";
     task::spawn(async move {
         let taken = inner.take(is_full, &run.progress).await;
         run.outcome
             .get_or_init(|| taken.map_err(|error| error.to_string()));
     });
-    Ok(reply)
+    Ok(number)
 }
 
-/// Returns the state of the run with this number, in the format that the module describes.
-fn progress(inner: &Inner, number: &str) -> Result<String, Failure> {
+/// The state of a run that has not failed.
+enum Status {
+    Running {
+        parts_done: u64,
+        parts: u64,
+        bytes: u64,
+    },
+    Done {
+        backup: ServiceBackupInfo,
+        dir: String,
+    },
+}
+
+impl Status {
+    fn to_text(&self) -> String {
+        match self {
+            Self::Running {
+                parts_done,
+                parts,
+                bytes,
+            } => format!("running {parts_done} {parts} {bytes}"),
+            Self::Done { backup, dir } => {
+                let (id, kind) = (&backup.id, kind(backup));
+                format!(
+                    "done {id} {kind} {} {} {dir}",
+                    backup.journals, backup.bytes
+                )
+            }
+        }
+    }
+
+    fn to_json(&self) -> String {
+        let json = match self {
+            Self::Running {
+                parts_done,
+                parts,
+                bytes,
+            } => json!({
+                "is_done": false, "text": format!("copied {parts_done} of {parts} ranges"),
+                "parts": parts, "bytes": bytes,
+            }),
+            Self::Done { backup, dir } => json!({
+                "is_done": true, "text": format!("took the {} backup {}", kind(backup), backup.id),
+                "id": backup.id, "journals": backup.journals, "bytes": backup.bytes, "dir": dir,
+            }),
+        };
+        json.to_string()
+    }
+}
+
+fn kind(backup: &ServiceBackupInfo) -> &'static str {
+    if backup.is_full {
+        "full"
+    } else {
+        "incremental"
+    }
+}
+
+/// Returns the state of the run with this number.
+fn status(inner: &Inner, number: &str) -> Result<Status, Failure> {
     let runs = inner.runs.locked();
     let Some(run) = runs.iter().find(|run| run.number == number) else {
         return Err(Failure::msg(
@@ -173,27 +242,16 @@ fn progress(inner: &Inner, number: &str) -> Result<String, Failure> {
         ));
     };
 
-    // `treewarden backup` parses these replies.
     match run.outcome.get() {
-        None => {
-            let done = run.progress.parts_done.load(Relaxed);
-            let all = run.progress.parts.load(Relaxed);
-            let bytes = run.progress.bytes.load(Relaxed);
-            Ok(format!("running {done} {all} {bytes}"))
-        }
-        Some(Ok(backup)) => {
-            let kind = if backup.is_full {
-                "full"
-            } else {
-                "incremental"
-            };
-            let id = &backup.id;
-            let dir = inner.config()?.archive.dir.display();
-            Ok(format!(
-                "done {id} {kind} {} {} {dir}",
-                backup.journals, backup.bytes
-            ))
-        }
+        None => Ok(Status::Running {
+            parts_done: run.progress.parts_done.load(Relaxed),
+            parts: run.progress.parts.load(Relaxed),
+            bytes: run.progress.bytes.load(Relaxed),
+        }),
+        Some(Ok(backup)) => Ok(Status::Done {
+            backup: backup.clone(),
+            dir: inner.config()?.archive.dir.display().to_string(),
+        }),
         Some(Err(error)) => Err(Failure::msg(error.clone())),
     }
 }

@@ -21,6 +21,7 @@ use super::monitor::{self, Runs};
 use super::names::Id;
 use super::retention::Retention;
 use super::taking::{Progress, Taking};
+use crate::common::polled::keep_polled;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 /// The shortest time between two listings of the archive.
@@ -149,7 +150,7 @@ impl Backups {
     ///
     /// Dropping the future abandons the backup. A later backup removes its files.
     pub async fn take(&self) -> Result<ServiceBackupInfo> {
-        self.0.take(false, &Progress::default()).await
+        self.take_in_turn(false).await
     }
 
     /// Like [`take`](Self::take), but the backup does not build on earlier ones.
@@ -158,7 +159,13 @@ impl Backups {
     ///
     /// See [`take`](Self::take).
     pub async fn take_full(&self) -> Result<ServiceBackupInfo> {
-        self.0.take(true, &Progress::default()).await
+        self.take_in_turn(true).await
+    }
+
+    /// A backup holds the lock that the scheduled ones need, and pauses the writes for a moment.
+    async fn take_in_turn(&self, is_full: bool) -> Result<ServiceBackupInfo> {
+        let inner = self.0.clone();
+        keep_polled(async move { inner.take(is_full, &Progress::default()).await }).await
     }
 }
 
