@@ -19,9 +19,9 @@ pub(super) const POLL_DELAY: Duration = Duration::from_millis(450);
 /// The most requests in a statement, and in the queue.
 const REQUESTS_MAX: usize = 256;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-/// After a statement that takes this long, the next renewals may be due already. They get a moment
-/// to join the next statement, because waiting behind it would double their time.
-const SLOW_STATEMENT: Duration = Duration::from_millis(200);
+/// After a statement that takes this long, the next renewal of an evictable session is due already.
+/// It gets a moment to join the next statement, because waiting behind it would double its time.
+const SLOW_STATEMENT: Duration = Duration::from_millis(100);
 const PAUSE_FOR_RENEWALS: Duration = Duration::from_millis(10);
 
 /// A renewal can wait behind one statement, so this much keeps it well within the silence that
