@@ -243,6 +243,8 @@ async fn entities_are_listed_inspected_and_deleted_through_any_node() {
     assert_eq!(a.read(3).await, (vec!["c".into()], 1));
     let listed = a.act("entities/diaries", "keys", "2").await;
     assert_eq!(listed, "\"3\"\n\"6\"\n\"7\"\n\"8\"\n\"9\"");
+    let page = a.act("entities/diaries", "keys.json", "7").await;
+    assert_eq!(page, r#"{"lines":["\"8\"","\"9\""],"next":null}"#);
 
     // An entity that cannot recover is deleted too.
     a.write(7, UNREADABLE).await;
