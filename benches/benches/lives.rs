@@ -107,6 +107,18 @@ fn lives(criterion: &mut Criterion) {
             BatchSize::PerIteration,
         );
     });
+    // The message allocates the mailbox's first block, and puts the actor on the idle list.
+    group.bench_function("spawn, ask and stop", |bench| {
+        bench.iter(|| {
+            runtime.block_on(async {
+                for _ in 0..ACTORS {
+                    let actor = system.spawn(Fragile);
+                    answers(&actor).await;
+                    actor.stop();
+                }
+            });
+        });
+    });
     group.finish();
 
     let restarter = Arc::new(Restarter::default());

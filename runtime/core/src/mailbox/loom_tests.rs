@@ -1,8 +1,9 @@
 //! Models for loom: every schedule (up to a number of preemptions) and every outcome that the
 //! memory model allows.
 //!
-//! Blocks have three slots here. A consumer or sender that waits forever is a deadlock, which loom
-//! reports. Live values are counted, so a leak or a double drop fails the model.
+//! A queue's first block has two slots here, and the others have three. A consumer or sender that
+//! waits forever is a deadlock, which loom reports. Live values are counted, so a leak or a double
+//! drop fails the model.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -144,6 +145,21 @@ fn check(
     }
 }
 
+/// Checks a model that starts with the short block, and again with an empty full block.
+fn check_with_either_block(
+    preemptions: usize,
+    mailboxes: &[Mailbox],
+    model: impl Fn(Model) + Send + Sync + Copy + 'static,
+) {
+    check(preemptions, mailboxes, model);
+    check(preemptions, mailboxes, move |grown| {
+        assert!(grown.try_push(0) && grown.try_push(0));
+        assert_eq!(grown.take_what_is_there().len(), 2);
+        grown.queue.consume().expect("no other consumer").publish();
+        model(grown);
+    });
+}
+
 fn both(capacity: usize) -> [Mailbox; 2] {
     let bounded = Mailbox::bounded(capacity);
     [bounded.clone(), bounded.weigh(usize::MAX, |_: &Counted| 1)]
@@ -177,7 +193,7 @@ fn loom_each_message_arrives_once_and_in_its_senders_order() {
 
 #[test]
 fn loom_senders_race_for_the_last_slot_of_a_block() {
-    check(2, &[Mailbox::unbounded()], |model| {
+    check_with_either_block(2, &[Mailbox::unbounded()], |model| {
         assert!(model.try_push(0) && model.try_push(1));
         let senders = [2, 3].map(|value| model.spawn(move |model| assert!(model.try_push(value))));
         let mut taken = model.take_what_is_there();
@@ -191,7 +207,7 @@ fn loom_senders_race_for_the_last_slot_of_a_block() {
 
 #[test]
 fn loom_a_consumer_parks_at_the_end_of_a_block() {
-    check(3, &[Mailbox::unbounded()], |model| {
+    check_with_either_block(3, &[Mailbox::unbounded()], |model| {
         assert!(model.try_push(0));
         assert_eq!(model.take_what_is_there(), [0]);
         let sender = model.spawn(|model| (1..4).for_each(|value| assert!(model.try_push(value))));
@@ -203,7 +219,7 @@ fn loom_a_consumer_parks_at_the_end_of_a_block() {
 
 #[test]
 fn loom_a_batch_crosses_blocks_and_stays_together_in_order() {
-    check(2, &[Mailbox::bounded(5)], |model| {
+    check_with_either_block(2, &[Mailbox::bounded(5)], |model| {
         let sender = model.spawn(|model| {
             let mut values: VecDeque<_> = (0..4).map(|value| model.message(value)).collect();
             assert_eq!(model.queue.push_all(&mut values).pushed, 4);
@@ -232,7 +248,7 @@ fn loom_a_parked_consumer_is_woken_by_the_next_message() {
 
 #[test]
 fn loom_a_slot_is_written_again_only_after_it_was_read() {
-    check(2, &[Mailbox::bounded(4)], |model| {
+    check_with_either_block(2, &[Mailbox::bounded(4)], |model| {
         // Each time the consumer sleeps the next message goes into the first slot.
         assert!(model.try_push(0));
         assert_eq!(model.take(1), [0]);
@@ -429,7 +445,7 @@ fn loom_close_returns_messages_of_unserved_senders() {
 
 #[test]
 fn loom_trim_during_sends_loses_no_message() {
-    check(2, &[Mailbox::bounded(4)], |model| {
+    check_with_either_block(2, &[Mailbox::bounded(4)], |model| {
         assert!(model.try_push(0));
         let sender = model.spawn(|model| {
             assert!(model.try_push(1));
@@ -472,6 +488,39 @@ fn loom_senders_race_to_install_the_first_block() {
         taken.extend(model.take_what_is_there());
         taken.sort_unstable();
         assert_eq!(taken, [1, 2]);
+        model.end();
+    });
+}
+
+#[test]
+fn loom_senders_race_for_the_last_slot_of_the_short_block() {
+    check(2, &[Mailbox::unbounded()], |model| {
+        assert!(model.try_push(0));
+        let senders = [1, 2].map(|value| model.spawn(move |model| assert!(model.try_push(value))));
+        let mut taken = model.take(3);
+        join_all(senders);
+        taken.sort_unstable();
+        assert_eq!(taken, [0, 1, 2]);
+        model.end();
+    });
+}
+
+/// The consumer parks and then trims, as an actor does after a tick.
+#[test]
+fn loom_a_consumer_that_parks_and_trims_is_woken() {
+    check_with_either_block(2, &[Mailbox::bounded(4)], |model| {
+        assert!(model.try_push(0));
+        let sender = model.spawn(|model| assert!(model.try_push(1)));
+        let mut taken = Vec::new();
+        block_on(poll_fn(|cx| {
+            let polled = model.poll_take(cx, 2, &mut taken);
+            if polled.is_pending() {
+                model.queue.consume().expect("no other consumer").trim();
+            }
+            polled
+        }));
+        assert_eq!(taken, [0, 1]);
+        join_all([sender]);
         model.end();
     });
 }

@@ -8,10 +8,10 @@ use super::super::queue::wake_all;
 use super::super::sync::atomic::Ordering::*;
 use super::super::sync::{Backoff, dekker, lock};
 use super::Fifo;
-use super::block::{Block, SLOTS};
+use super::block::{Block, OwnedBlock, SHORT_START, SLOTS};
 use super::position::{
-    INSTALLING, NEXT, NOBLOCK, PARKED, TO_FIRST_SLOT, WAITERS, at_first_slot, number, offset,
-    position, tail_at_first_slot, tail_at_installing,
+    EMPTY, INSTALLING, NEXT, NOBLOCK, PARKED, TO_FIRST_SLOT, WAITERS, at_slot, number, offset,
+    position, tail_at_installing, tail_at_slot,
 };
 use super::send::Entry;
 
@@ -30,7 +30,7 @@ impl<T> FifoConsumer<'_, T> {
         if offset(head) < SLOTS
             && let Some(block) = NonNull::new(self.fifo.head_block.load(Acquire))
             // SAFETY: Only the single consumer frees `head_block`, so it is live. The offset is
-            // below `SLOTS`.
+            // the head's, and is below `SLOTS`.
             && unsafe { Block::is_ready(block, offset(head), number(head)) }
         {
             return Some((head, block));
@@ -67,11 +67,12 @@ impl<T> FifoConsumer<'_, T> {
     /// Calls `look` on the second-oldest message, if it is ready and in the same block.
     #[inline(always)]
     pub(in crate::mailbox) fn look_ahead(&self, look: impl FnOnce(&T)) {
-        let next = self.fifo.head.load(Relaxed) + NEXT;
-        if offset(next) < SLOTS
+        let head = self.fifo.head.load(Relaxed);
+        let next = head + NEXT;
+        if offset(head) + 1 < SLOTS
             && let Some(block) = NonNull::new(self.fifo.head_block.load(Acquire))
             // SAFETY: Only the single consumer frees `head_block`, so it is live. The offset is
-            // below `SLOTS`.
+            // not below the head's, and is below `SLOTS`.
             && unsafe { Block::is_ready(block, offset(next), number(next)) }
         {
             // SAFETY: The slot is initialized, and has not been read because the head is before it.
@@ -144,12 +145,13 @@ impl<T> FifoConsumer<'_, T> {
         // SAFETY: `spent` is the consumer's current block, and its last slot has been read.
         let next = unsafe { Block::next(spent) };
         fifo.head_block.store(next.as_ptr(), Relaxed);
-        let head = at_first_slot(head);
+        fifo.head_start.store(0, Relaxed);
+        let head = at_slot(head, 0);
         fifo.head.store(head, Relaxed);
         // SAFETY: All slots were written and read, and a sender does not access a block after its
         // write. `tail_block` has moved on, so no further slot can be reserved. The pointer came
-        // from `Box::into_raw`.
-        fifo.keep(unsafe { Box::from_raw(spent.as_ptr()) });
+        // from `into_raw`.
+        fifo.keep(unsafe { OwnedBlock::from_raw(spent.as_ptr()) });
         self.publish_in_passing(head);
         head
     }
@@ -235,15 +237,16 @@ impl<T> FifoConsumer<'_, T> {
         let fifo = self.fifo;
         let head = self.leave_if_spent();
         fifo.published.store(number(head), Release);
+        let start = usize::from(fifo.head_start.load(Relaxed));
         let mut tail = fifo.tail.load(Acquire);
         while position(tail) == head && tail & WAITERS == 0 {
-            let parked = tail_at_first_slot(tail) | PARKED;
+            let parked = tail_at_slot(tail, start) | PARKED;
             match fifo
                 .tail
                 .compare_exchange_weak(tail, parked, SeqCst, Acquire)
             {
                 Ok(_) => {
-                    fifo.head.store(at_first_slot(head), Relaxed);
+                    fifo.head.store(at_slot(head, start), Relaxed);
                     self.wake_served();
                     return true;
                 }
@@ -276,14 +279,15 @@ impl<T> FifoConsumer<'_, T> {
         let block = fifo.head_block.load(Relaxed);
         fifo.tail_block.store(ptr::null_mut(), Relaxed);
         fifo.head_block.store(ptr::null_mut(), Relaxed);
-        fifo.head.store(at_first_slot(head), Relaxed);
+        fifo.head_start.store(SHORT_START as u8, Relaxed);
+        fifo.head.store(at_slot(head, SHORT_START), Relaxed);
         // Subtract instead of storing, because flags may have changed. NOBLOCK is clear, so adding
-        // it sets it.
-        fifo.tail.fetch_sub(TO_FIRST_SLOT - NOBLOCK, SeqCst);
+        // `EMPTY` sets it, along with the offset.
+        fifo.tail.fetch_sub(TO_FIRST_SLOT - EMPTY, SeqCst);
         // SAFETY: Every slot below the stopped tail has been written and read, and no slot above it
         // was or will be reserved. The head and the tail were at the same position, so `head_block`
-        // was the installed block, which came from a box.
-        drop(unsafe { Box::from_raw(block) });
+        // was the installed block, which came from `into_raw`.
+        drop(unsafe { OwnedBlock::from_raw(block) });
         lock(&fifo.line).trim();
     }
 }

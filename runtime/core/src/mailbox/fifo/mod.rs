@@ -3,9 +3,9 @@
 //!
 //! A sender reserves a slot by advancing the tail, writes the message and marks the slot with the
 //! message's number. The consumer reads the slots block by block, and rewinds to the start of its
-//! block whenever it parks. Memory is allocated in blocks. The first send installs the first block,
-//! and a fully read block is kept as a spare. Only senders that find the queue full take a lock
-//! (see `wait`).
+//! block whenever it parks. Memory is allocated in blocks. The first send installs a short block,
+//! all further blocks are full ones, and a fully read full block is kept as a spare. Only senders
+//! that find the queue full take a lock (see `wait`).
 //!
 //! # Field access
 //!
@@ -18,7 +18,9 @@
 //! * `head` is the position of the next message to dequeue. The consumer writes it. After the last
 //!   slot of a block, it is at [`INSTALLING`](position::INSTALLING) until the next operation.
 //! * `head_block` is the block that contains the head. The consumer writes it. If it is null, the
-//!   sender of slot 0 sets it.
+//!   sender of the first slot sets it.
+//! * `head_start` is the first slot of `head_block`, or of the short block that will become it. The
+//!   consumer writes it.
 //! * `spares` holds blocks for reuse (see `spares`). Any thread may change it.
 //! * `owes_wakes` is set if `line` may hold wakers of served senders. The consumer writes it.
 //! * `line` is the wait list. WAITERS is set and cleared only under its lock.
@@ -49,9 +51,13 @@
 //! consumer therefore does not leave a block with its last message, but when it next checks for a
 //! message, parks or trims.
 //!
-//! **NOBLOCK.** A sender installs a block in `tail_block` if that is null, and then reserves slot 0
-//! with a swap that clears the flag. The sender that succeeds sets `head_block`, which is null at
-//! that point, because the consumer clears it before it releases the tail.
+//! **NOBLOCK.** A sender installs a short block in `tail_block` if that is null, and then reserves
+//! its first slot with a swap that clears the flag. The sender that succeeds sets `head_block`,
+//! which is null at that point, because the consumer clears it before it releases the tail.
+//!
+//! **No offset is below its block's first slot.** A short block is installed only under NOBLOCK, when
+//! the head and the tail are at `SHORT_START`. Offsets decrease only at the change to a linked block,
+//! which is never short, and in a rewind, which stops at `head_start`.
 //!
 //! **Capacity** limits the difference between the tail's number and `published`. A sender checks it
 //! before the swap. `published` only increases, so the bound still holds when the swap succeeds.
@@ -106,11 +112,11 @@ use std::ptr::{self, NonNull};
 use super::claim::Claim;
 use super::queue::wake_all;
 use super::signal::Signal;
-use super::sync::atomic::{AtomicBool, AtomicPtr, AtomicU64, Ordering::*};
+use super::sync::atomic::{AtomicBool, AtomicPtr, AtomicU8, AtomicU64, Ordering::*};
 use super::sync::{Mutex, lock};
 use super::wait::WaitList;
-use block::Block;
-use position::{CLOSED, NOBLOCK, TO_FIRST_SLOT, WAITERS, number, position};
+use block::{Block, OwnedBlock, SHORT_START};
+use position::{CLOSED, EMPTY, TO_FIRST_SLOT, WAITERS, number, position};
 use spares::Spares;
 
 pub(super) use consume::FifoConsumer;
@@ -143,6 +149,7 @@ pub(super) struct Fifo<T> {
     // Used by the consumer for each message.
     head: AtomicU64,
     head_block: AtomicPtr<Block<T>>,
+    head_start: AtomicU8,
     publish_each: bool,
     /// Whether senders may have been served and not woken.
     owes_wakes: AtomicBool,
@@ -168,15 +175,16 @@ impl<T> Fifo<T> {
         // Half the range is more than memory holds, and cannot overflow when added to a number.
         let capacity = (capacity as u64).min(UNBOUNDED);
         Self {
-            tail: AtomicU64::new(NOBLOCK),
+            tail: AtomicU64::new(EMPTY),
             tail_block: AtomicPtr::new(ptr::null_mut()),
             published: AtomicU64::new(0),
             capacity,
             signal: Signal::new(),
             line: Mutex::new(WaitList::new()),
             spares: Spares::new(),
-            head: AtomicU64::new(0),
+            head: AtomicU64::new(position(EMPTY)),
             head_block: AtomicPtr::new(ptr::null_mut()),
+            head_start: AtomicU8::new(SHORT_START as u8),
             publish_each: capacity < PUBLISH_EACH_BELOW,
             owes_wakes: AtomicBool::new(false),
             claim: Claim::new(),
@@ -220,9 +228,8 @@ impl<T> Fifo<T> {
     /// Installs the next block. Only the sender that reserved the last slot may call this, before
     /// it writes that slot.
     #[cold]
-    fn install(&self, full: NonNull<Block<T>>, fresh: Box<Block<T>>) {
-        // SAFETY: `Box::into_raw` never returns null.
-        let next = unsafe { NonNull::new_unchecked(Box::into_raw(fresh)) };
+    fn install(&self, full: NonNull<Block<T>>, fresh: OwnedBlock<T>) {
+        let next = fresh.into_raw();
         // SAFETY: The caller has reserved the last slot of `full` and has not written it, so the
         // consumer cannot have freed the block.
         unsafe { Block::link(full, next) };
@@ -230,40 +237,42 @@ impl<T> Fifo<T> {
         self.tail.fetch_sub(TO_FIRST_SLOT, SeqCst);
     }
 
-    /// Returns the block for slot 0 under NOBLOCK. If senders race to install one, the first wins.
+    /// Returns the short block under NOBLOCK. If senders race to install one, the first wins.
     #[cold]
     fn first_block(&self) -> *mut Block<T> {
         let installed = self.tail_block.load(Acquire);
         if !installed.is_null() {
             return installed;
         }
-        let ours = Box::into_raw(self.fresh_block());
+        let ours = OwnedBlock::short().into_raw().as_ptr();
         match self
             .tail_block
             .compare_exchange(ptr::null_mut(), ours, AcqRel, Acquire)
         {
             Ok(_) => ours,
             Err(theirs) => {
-                // SAFETY: The exchange has failed, so the pointer from `Box::into_raw` was never
+                // SAFETY: The exchange has failed, so the pointer from `into_raw` was never
                 // shared.
-                self.keep(unsafe { Box::from_raw(ours) });
+                drop(unsafe { OwnedBlock::from_raw(ours) });
                 theirs
             }
         }
     }
 
     #[cold]
-    fn fresh_block(&self) -> Box<Block<T>> {
+    fn fresh_block(&self) -> OwnedBlock<T> {
         match self.spares.take() {
             Some(spare) => spare,
-            None => Block::boxed(),
+            None => OwnedBlock::full(),
         }
     }
 
-    /// Keeps a block for reuse. A queue with a large capacity keeps only one spare, so that it does
-    /// not retain its peak memory.
-    fn keep(&self, block: Box<Block<T>>) {
-        self.spares.put(block, self.capacity > KEEPS_ALL_UP_TO);
+    /// Keeps a full block for reuse. A queue with a large capacity keeps only one spare, so that it
+    /// does not retain its peak memory.
+    fn keep(&self, block: OwnedBlock<T>) {
+        if !block.is_short() {
+            self.spares.put(block, self.capacity > KEEPS_ALL_UP_TO);
+        }
     }
 
     // Lifecycle.
@@ -323,8 +332,8 @@ impl<T> Drop for Fifo<T> {
         let unused = self.tail_block.load(Relaxed);
         if !unused.is_null() {
             // SAFETY: `&mut self` excludes all senders and the consumer. The pointer came from
-            // `Box::into_raw`, and a block that remains after `trim` has no messages.
-            drop(unsafe { Box::from_raw(unused) });
+            // `into_raw`, and a block that remains after `trim` has no messages.
+            drop(unsafe { OwnedBlock::from_raw(unused) });
         }
     }
 }

@@ -2,17 +2,17 @@
 //!
 //! A *position* has two parts. Its *number* is the count of messages sent before it. Its *offset*
 //! is a slot index in its block, or [`INSTALLING`]. Both increase by one with each message. The
-//! offset returns to 0 at the start of a block, and when the consumer rewinds it. The tail word
+//! offset returns to the first slot in a new block, and when the consumer rewinds it. The tail word
 //! holds the position of the next send above four flag bits. That leaves 55 bits for the number,
 //! which lasts 36 years at 30 million messages per second, so wrapping is not handled.
 
-use super::block::SLOTS;
+use super::block::{SHORT_START, SLOTS};
 
 /// The queue accepts no more messages.
 pub(super) const CLOSED: u64 = 1;
 /// Senders are waiting for capacity, and other senders must not overtake them.
 pub(super) const WAITERS: u64 = 1 << 1;
-/// No block is installed; the offset is 0.
+/// No block is installed; the offset is that of a short block's first slot.
 pub(super) const NOBLOCK: u64 = 1 << 2;
 /// The consumer is parked. The sender that reserves the next slot clears the flag and wakes it.
 pub(super) const PARKED: u64 = 1 << 3;
@@ -28,8 +28,11 @@ pub(super) const ONE: u64 = NEXT << FLAGS;
 /// The offset past the last slot. The tail has it while its block is being replaced, and the head
 /// has it until the consumer leaves its block.
 pub(super) const INSTALLING: usize = SLOTS;
-/// Subtracting this from the tail word moves it from [`INSTALLING`] to the first slot.
+/// Subtracting this from the tail word moves it from [`INSTALLING`] to the first slot of a full
+/// block.
 pub(super) const TO_FIRST_SLOT: u64 = (INSTALLING as u64) << FLAGS;
+/// The tail word of a new queue.
+pub(super) const EMPTY: u64 = (SHORT_START as u64) << FLAGS | NOBLOCK;
 
 /// The position in a tail word.
 pub(super) const fn position(tail: u64) -> u64 {
@@ -46,14 +49,14 @@ pub(super) const fn number(position: u64) -> u64 {
     position / PLACES
 }
 
-/// The position of the same number at the first slot of a block.
-pub(super) const fn at_first_slot(position: u64) -> u64 {
-    position & !(PLACES - 1)
+/// The position of the same number at slot `start`.
+pub(super) const fn at_slot(position: u64, start: usize) -> u64 {
+    position & !(PLACES - 1) | start as u64
 }
 
-/// The tail word whose position is [`at_first_slot`].
-pub(super) const fn tail_at_first_slot(tail: u64) -> u64 {
-    tail & !((PLACES - 1) << FLAGS)
+/// The tail word whose position is [`at_slot`].
+pub(super) const fn tail_at_slot(tail: u64, start: usize) -> u64 {
+    tail & !((PLACES - 1) << FLAGS) | (start as u64) << FLAGS
 }
 
 /// The tail word whose offset is [`INSTALLING`].

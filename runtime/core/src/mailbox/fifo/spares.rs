@@ -7,11 +7,11 @@
 use std::ptr;
 
 use super::super::sync::atomic::{AtomicPtr, Ordering::*};
-use super::block::Block;
+use super::block::{Block, OwnedBlock};
 
 /// See the [module](self).
 pub(super) struct Spares<T> {
-    /// Null, or a boxed block that is linked to the one below it. This pointer owns the whole
+    /// Null, or a full block that is linked to the one below it. This pointer owns the whole
     /// stack.
     top: AtomicPtr<Block<T>>,
 }
@@ -24,11 +24,11 @@ impl<T> Spares<T> {
     }
 
     /// Pops the most recently pushed block, without resetting its slots.
-    pub(super) fn take(&self) -> Option<Box<Block<T>>> {
+    pub(super) fn take(&self) -> Option<OwnedBlock<T>> {
         let top = self.take_all();
         // SAFETY: `take_all` has given this thread the whole stack, whose pointers came from
-        // `Box::into_raw`.
-        let top = (!top.is_null()).then(|| unsafe { Box::from_raw(top) })?;
+        // `into_raw`.
+        let top = (!top.is_null()).then(|| unsafe { OwnedBlock::from_raw(top) })?;
         self.put_back(top.below());
         Some(top)
     }
@@ -45,7 +45,7 @@ impl<T> Spares<T> {
             let mut last = theirs;
             // SAFETY: `last` is null or a live block of the stack that `take_all` has given to this
             // thread.
-            while let Some(block) = unsafe { last.as_mut() } {
+            while let Some(block) = unsafe { last.as_ref() } {
                 last = block.below();
                 if last.is_null() {
                     block.put_on(stack);
@@ -56,18 +56,18 @@ impl<T> Spares<T> {
     }
 
     /// Pushes a block. If `alone` is set and the stack is not empty, frees the block instead.
-    pub(super) fn put(&self, mut block: Box<Block<T>>, alone: bool) {
+    pub(super) fn put(&self, mut block: OwnedBlock<T>, alone: bool) {
         let mut top = self.top.load(Relaxed);
         while top.is_null() || !alone {
             block.put_on(top);
-            let ours = Box::into_raw(block);
+            let ours = block.into_raw().as_ptr();
             match self.top.compare_exchange(top, ours, Release, Relaxed) {
                 Ok(_) => return,
                 Err(now) => top = now,
             }
-            // SAFETY: The exchange has failed, so the pointer from `Box::into_raw` was never
+            // SAFETY: The exchange has failed, so the pointer from `into_raw` was never
             // shared.
-            block = unsafe { Box::from_raw(ours) };
+            block = unsafe { OwnedBlock::from_raw(ours) };
         }
     }
 
@@ -90,9 +90,9 @@ impl<T> Spares<T> {
 /// `top` is null or the top of a stack that belongs to the caller.
 unsafe fn free<T>(mut top: *mut Block<T>) {
     while !top.is_null() {
-        // SAFETY: The caller owns the stack. Each of its pointers came from `Box::into_raw`, and is
+        // SAFETY: The caller owns the stack. Each of its pointers came from `into_raw`, and is
         // visited once.
-        let block = unsafe { Box::from_raw(top) };
+        let block = unsafe { OwnedBlock::from_raw(top) };
         top = block.below();
     }
 }
@@ -108,11 +108,11 @@ mod loom_tests {
         loom::model(|| {
             let spares = Arc::new(Spares::<u8>::new());
             for _ in 0..3 {
-                spares.put(Block::boxed(), false);
+                spares.put(OwnedBlock::full(), false);
             }
             let taking = Arc::clone(&spares);
             let taker = thread::spawn(move || assert!(taking.take().is_some()));
-            spares.put(Block::boxed(), false);
+            spares.put(OwnedBlock::full(), false);
             taker.join().unwrap();
             let left = std::iter::from_fn(|| spares.take()).count();
             assert_eq!(left, 3);

@@ -62,7 +62,10 @@ fn first_message_after_parking_reuses_the_first_slot() {
         while consumer.pop().is_some() {}
         assert!(consumer.park());
     }
-    // Up to 50 messages need two blocks, which alternate.
+    // The short block serves until three messages are queued at once.
+    let short: Vec<_> = places.drain(..3).collect();
+    assert_eq!(short, [short[0]; 3]);
+    // Up to 50 messages need two full blocks, which alternate.
     places.sort_unstable();
     places.dedup();
     assert!(places.len() <= 2, "{places:x?}");
