@@ -7,11 +7,18 @@
 //! [`SWEEP_INTERVAL`]: an entry that has handled no message since the previous sweep frees its
 //! memory and leaves the list. The sweeper task runs only while the list is not empty.
 //!
+//! An entry keeps the allocation of an address that has ended. A shard therefore drops such entries
+//! whenever its length has doubled, so that they never outnumber the live ones by much.
+//!
 //! An actor that takes no messages may also be stuck, so the sweep starts the search for
 //! [deadlocks](crate::actor::deadlock).
 
 use std::{
-    sync::{Arc, Mutex, Weak},
+    collections::VecDeque,
+    sync::{
+        Arc, Mutex, Weak,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -23,17 +30,33 @@ use crate::actor::cell::{Cell, command};
 /// An idle actor frees its memory after at most two intervals, and a cycle of asks is reported
 /// within the same time.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(4);
+/// An actor's ID selects its shard, so the order of a sweep does not depend on threads.
+const SHARDS: usize = 16;
+/// The number of entries that the sweeper checks before it yields.
+const SWEPT_AT_ONCE: usize = 256;
+/// The length below which a shard keeps the entries of ended addresses until the next sweep.
+const PURGED_FROM: usize = 32;
 
 /// The memory holders of one system that may have memory to free.
 #[derive(Default)]
 pub(crate) struct IdleList {
-    state: Mutex<IdleState>,
+    shards: [Shard; SHARDS],
+    /// Whether a sweeper is running.
+    is_swept: AtomicBool,
 }
 
+/// Aligned so that shards do not share a cache line.
 #[derive(Default)]
-struct IdleState {
+#[repr(align(64))]
+struct Shard(Mutex<Entries>);
+
+#[derive(Default)]
+struct Entries {
     listed: Vec<Listed>,
-    is_swept: bool,
+    /// The entries that the current sweep has not reached.
+    unswept: VecDeque<Listed>,
+    /// The length of `listed` after the entries of ended addresses were last dropped.
+    purged_len: usize,
 }
 
 struct Listed {
@@ -44,6 +67,10 @@ struct Listed {
 
 /// An owner of memory that may no longer be needed.
 pub(crate) trait MemoryHolder: Send + Sync {
+    /// Returns a number that spreads the holders over the shards.
+    fn spread(&self) -> u64 {
+        0
+    }
     /// Returns a count of activity. The holder is idle if it is unchanged since the last sweep.
     fn handled(&self) -> u64;
     /// Records that the holder has left the list. It rejoins when it next holds memory.
@@ -54,6 +81,10 @@ pub(crate) trait MemoryHolder: Send + Sync {
 }
 
 impl<M: Send + 'static> MemoryHolder for Cell<M> {
+    fn spread(&self) -> u64 {
+        self.core.id.get()
+    }
+
     fn handled(&self) -> u64 {
         self.core.handled()
     }
@@ -88,45 +119,113 @@ impl IdleList {
             holder: Arc::downgrade(holder) as Weak<dyn MemoryHolder>,
             handled: holder.handled(),
         };
-        let mut state = self.state.locked();
-        if state.is_swept {
-            state.listed.push(listed);
-        } else if let Ok(runtime) = Handle::try_current() {
-            state.listed.push(listed);
-            state.is_swept = true;
-            // A runtime that shuts down drops the task at once, and the sweeper's drop takes the
-            // lock.
-            drop(state);
-            let sweeper = Sweeper {
-                list: Arc::downgrade(self),
-            };
-            treewarden_base::task::detach_on(&runtime, sweeper.run());
-        } else {
+        if !self.insert(holder.spread(), listed) {
             holder.leave_list();
         }
     }
 
-    /// Moves idle holders from the list into `idle`. Returns whether any holders remain.
-    fn sweep(&self, idle: &mut Vec<Arc<dyn MemoryHolder>>) -> bool {
-        let mut state = self.state.locked();
-        state.listed.retain_mut(|listed| {
-            let Some(holder) = listed.holder.upgrade() else {
-                return false;
-            };
-            let handled = holder.handled();
-            if handled == listed.handled {
-                holder.leave_list();
-                idle.push(holder);
-                return false;
-            }
-            listed.handled = handled;
-            true
-        });
-        if state.listed.is_empty() {
-            state.listed = Vec::new();
-            state.is_swept = false;
+    /// Returns `false`, without adding the entry, if no task could sweep it.
+    fn insert(self: &Arc<Self>, spread: u64, listed: Listed) -> bool {
+        if !self.is_swept.load(Ordering::SeqCst) && Handle::try_current().is_err() {
+            return false;
         }
-        state.is_swept
+        self.shards[spread as usize % SHARDS]
+            .0
+            .locked()
+            .push(listed);
+
+        // An exiting sweeper clears the flag and then checks the shards, so either it sees this
+        // entry, or this thread sees the cleared flag.
+        if !self.is_swept.load(Ordering::SeqCst)
+            && let Ok(runtime) = Handle::try_current()
+            && !self.is_swept.swap(true, Ordering::SeqCst)
+        {
+            let sweeper = Sweeper {
+                list: Arc::downgrade(self),
+            };
+            treewarden_base::task::detach_on(&runtime, sweeper.run());
+        }
+        true
+    }
+
+    fn is_empty(&self) -> bool {
+        let mut shards = self.shards.iter();
+        shards.all(|shard| shard.0.locked().listed.is_empty())
+    }
+}
+
+impl Entries {
+    fn push(&mut self, listed: Listed) {
+        if self.listed.len() >= PURGED_FROM.max(2 * self.purged_len) {
+            self.listed
+                .retain(|listed| listed.holder.strong_count() > 0);
+            self.purged_len = self.listed.len();
+        }
+        self.listed.push(listed);
+    }
+
+    /// Marks all entries as unswept. Some may be already, if a sweeper was dropped with its runtime.
+    fn begin_sweep(&mut self) {
+        let interrupted = std::mem::take(&mut self.unswept);
+        self.unswept = std::mem::take(&mut self.listed).into();
+        self.unswept.extend(interrupted);
+        self.purged_len = 0;
+    }
+
+    fn take_slice(&mut self) -> Vec<Listed> {
+        if self.unswept.len() <= SWEPT_AT_ONCE {
+            return std::mem::take(&mut self.unswept).into();
+        }
+        self.unswept.drain(..SWEPT_AT_ONCE).collect()
+    }
+}
+
+impl Shard {
+    /// Trims and unlists the idle holders. The lock is not held meanwhile, because waking runs the
+    /// executor's code, and this task may hold the last reference to an address.
+    async fn sweep(&self) {
+        self.0.locked().begin_sweep();
+        loop {
+            let mut slice = self.0.locked().take_slice();
+            let is_last = slice.len() < SWEPT_AT_ONCE;
+
+            let mut idle = Vec::new();
+            slice.retain_mut(|listed| listed.is_active(&mut idle));
+            self.keep(slice);
+
+            for holder in idle {
+                while !holder.trim() {
+                    tokio::task::yield_now().await;
+                }
+            }
+            if is_last {
+                return;
+            }
+            tokio::task::yield_now().await;
+        }
+    }
+
+    fn keep(&self, active: Vec<Listed>) {
+        let mut entries = self.0.locked();
+        entries.purged_len += active.len();
+        entries.listed.extend(active);
+    }
+}
+
+impl Listed {
+    /// Returns whether the holder was active since the last sweep. An idle one leaves the list, and
+    /// is added to `idle`.
+    fn is_active(&mut self, idle: &mut Vec<Arc<dyn MemoryHolder>>) -> bool {
+        let Some(holder) = self.holder.upgrade() else {
+            return false;
+        };
+        let handled = holder.handled();
+        let is_active = std::mem::replace(&mut self.handled, handled) != handled;
+        if !is_active {
+            holder.leave_list();
+            idle.push(holder);
+        }
+        is_active
     }
 }
 
@@ -139,15 +238,7 @@ impl Sweeper {
     async fn run(mut self) {
         loop {
             tokio::time::sleep(SWEEP_INTERVAL).await;
-            let mut idle = Vec::new();
-            let goes_on = self.sweep(&mut idle);
-            // Trim outside the lock, because waking runs the executor's code.
-            for holder in idle {
-                while !holder.trim() {
-                    tokio::task::yield_now().await;
-                }
-            }
-            if !goes_on {
+            if !self.sweep().await {
                 return;
             }
         }
@@ -155,8 +246,20 @@ impl Sweeper {
 
     /// Returns `false` if the list is empty or gone. This task then detaches from it, because a new
     /// entry may already have started another task.
-    fn sweep(&mut self, idle: &mut Vec<Arc<dyn MemoryHolder>>) -> bool {
-        let goes_on = self.list.upgrade().is_some_and(|list| list.sweep(idle));
+    async fn sweep(&mut self) -> bool {
+        let Some(list) = self.list.upgrade() else {
+            return false;
+        };
+        for shard in &list.shards {
+            shard.sweep().await;
+        }
+        if !list.is_empty() {
+            return true;
+        }
+
+        // A holder that was added since the check may still have seen the flag.
+        list.is_swept.store(false, Ordering::SeqCst);
+        let goes_on = !list.is_empty() && !list.is_swept.swap(true, Ordering::SeqCst);
         if !goes_on {
             self.list = Weak::new();
         }
@@ -167,15 +270,13 @@ impl Sweeper {
 impl Drop for Sweeper {
     fn drop(&mut self) {
         if let Some(list) = self.list.upgrade() {
-            list.state.locked().is_swept = false;
+            list.is_swept.store(false, Ordering::SeqCst);
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::{AtomicBool, Ordering};
-
     use super::*;
     use crate::{Actor, Context, Failure, System};
 
@@ -219,8 +320,8 @@ mod tests {
             drop(runtime);
             let _entered = handle.enter();
             system.idle_list().add(&actor.cell);
-            let state = system.idle_list().state.locked();
-            (state.listed.len(), state.is_swept)
+            let list = system.idle_list();
+            (len(list), list.is_swept.load(Ordering::SeqCst))
         });
         assert_eq!(added.join().expect("no panic"), (1, false));
     }
@@ -231,7 +332,7 @@ mod tests {
         let holder = Arc::new(IsListed(AtomicBool::new(true)));
         system.idle_list().add(&holder);
         assert!(!holder.0.load(Ordering::SeqCst));
-        assert!(system.idle_list().state.locked().listed.is_empty());
+        assert!(system.idle_list().is_empty());
     }
 
     #[tokio::test]
@@ -243,9 +344,50 @@ mod tests {
         let mut last = Sweeper {
             list: Arc::downgrade(list),
         };
-        assert!(!last.sweep(&mut Vec::new()), "nobody is left");
+        assert!(!last.sweep().await, "nobody is left");
         list.add(&actor.cell);
         drop(last);
-        assert!(list.state.locked().is_swept);
+        assert!(list.is_swept.load(Ordering::SeqCst));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn ended_actors_free_their_memory() {
+        let system = System::new("test");
+        for _ in 0..500 {
+            let actors = [(); 16].map(|()| system.spawn(Idle));
+            for actor in &actors {
+                actor.try_tell(()).unwrap();
+            }
+            tokio::time::sleep(Duration::from_millis(1)).await;
+            assert!(actors.iter().all(|actor| actor.cell.core.is_listed()));
+            actors.iter().for_each(|actor| actor.stop());
+        }
+
+        // No sweep has run, and each entry keeps the allocation of an address.
+        let kept = len(system.idle_list());
+        assert!(kept <= SHARDS * PURGED_FROM, "{kept} of 8000");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn sweep_of_many_holders_yields_to_other_tasks() {
+        let list = Arc::<IdleList>::default();
+        let holders: Vec<_> = (0..10 * SWEPT_AT_ONCE)
+            .map(|_| Arc::new(IsListed(AtomicBool::new(true))))
+            .collect();
+        holders.iter().for_each(|holder| list.add(holder));
+
+        let mut sweep = std::pin::pin!(list.shards[0].sweep());
+        let mut cx = std::task::Context::from_waker(std::task::Waker::noop());
+        for slices in 1..=10 {
+            assert!(sweep.as_mut().poll(&mut cx).is_pending());
+            let swept = holders.iter().filter(|it| !it.0.load(Ordering::SeqCst));
+            assert_eq!(swept.count(), slices * SWEPT_AT_ONCE);
+        }
+        assert!(sweep.poll(&mut cx).is_ready() && list.is_empty());
+    }
+
+    fn len(list: &IdleList) -> usize {
+        let shards = list.shards.iter();
+        shards.map(|shard| shard.0.locked().listed.len()).sum()
     }
 }
