@@ -1,5 +1,5 @@
-//! Microbenchmarks of each step of message delivery. They use a current_thread runtime, which
-//! excludes the costs of other cores and parked workers.
+//! Microbenchmarks of each step of message delivery. They use a single worker, which excludes the
+//! costs of other cores and parked workers.
 //!
 //! Run them with `cargo bench --manifest-path benches/Cargo.toml --bench messages`. The `peers` program compares
 //! Treewarden with other systems.
@@ -196,5 +196,30 @@ fn messages(criterion: &mut Criterion) {
     });
 }
 
-criterion_group!(benches, messages);
+/// Only the tasks of a multi-thread runtime reuse the timers of their asks.
+fn deadlines(criterion: &mut Criterion) {
+    let runtime = Builder::new_multi_thread()
+        .worker_threads(1)
+        .enable_time()
+        .build()
+        .expect("one worker");
+    let counter = with_counter(&runtime, Mailbox::default(), |counter| async { counter });
+    criterion.bench_function("ask with a timeout", |bench| {
+        bench.iter_custom(|count| {
+            let counter = counter.clone();
+            let asks = runtime.spawn(async move {
+                let start = Instant::now();
+                for _ in 0..count {
+                    let ask = counter.ask(CounterMsg::Total);
+                    let total = ask.timeout(Duration::from_secs(30)).await;
+                    total.expect("it answers");
+                }
+                start.elapsed()
+            });
+            runtime.block_on(asks).expect("no panic")
+        });
+    });
+}
+
+criterion_group!(benches, messages, deadlines);
 criterion_main!(benches);

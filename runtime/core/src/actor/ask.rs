@@ -11,11 +11,12 @@ use std::{
     time::Duration,
 };
 
-use tokio::time::{Instant, Sleep, sleep_until};
+use tokio::time::Instant;
 
 use crate::{
     actor::{
         cell::Cell,
+        deadline::Deadline,
         deadlock::{self, Question, Registration, Wait},
         reference::ActorRef,
     },
@@ -62,7 +63,7 @@ struct More {
     context: Option<Arc<MessageContext>>,
     deadline: Option<Instant>,
     /// Created if the reply is not immediately available.
-    timer: Option<Pin<Box<Sleep>>>,
+    timer: Option<Deadline>,
     /// The deadlock detector's entry for the current wait, which is for capacity or for the reply.
     registration: Option<Box<Registration>>,
     /// The error of an ask that has failed at once, and yields before it returns the error.
@@ -385,8 +386,8 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
         else {
             return Poll::Pending;
         };
-        let timer = timer.get_or_insert_with(|| Box::pin(sleep_until(*deadline)));
-        timer.as_mut().poll(cx).map(|()| self.time_out())
+        let timer = timer.get_or_insert_with(|| Deadline::new(*deadline));
+        timer.poll(*deadline, cx).map(|()| self.time_out())
     }
 
     /// Ends the ask at its deadline, and returns the error.
@@ -420,6 +421,9 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
     #[inline(never)]
     fn drop_all(&mut self) {
         self.give_up();
+        if let Some(timer) = self.more.as_mut().and_then(|more| more.timer.take()) {
+            timer.recycle();
+        }
         *self.more = None;
     }
 }

@@ -7,6 +7,7 @@
 //! | `mod`, `context`, `failure_handle` | the trait, and what its handlers can do |
 //! | `reference`, `recipient` | references to an address |
 //! | `tell`, `ask`, `blocking` | sending messages |
+//! | `deadline` | the timer of an ask |
 //! | `cell/` | the state that all references share, and the run loop |
 //! | `timer/`, `tasks/`, `monitor/` | further sources of an actor's messages |
 //! | `host`, `guest` | addresses that a supervisor starts; lightweight actors inside an actor |
@@ -19,6 +20,7 @@ pub(crate) mod ask;
 pub(crate) mod blocking;
 pub(crate) mod cell;
 pub(crate) mod context;
+mod deadline;
 pub(crate) mod deadlock;
 pub(crate) mod drain_refusal;
 pub(crate) mod failure_handle;
