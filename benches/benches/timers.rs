@@ -1,5 +1,5 @@
-//! The cost of an actor timer with few and with a million other timers, on a current_thread
-//! runtime.
+//! The cost of an actor timer with few and with a million other timers, and of a tick among many
+//! actors, on a current_thread runtime.
 //!
 //! Run it with `cargo bench --manifest-path benches/Cargo.toml --bench timers`. The runtime's clock is paused,
 //! so the results include no waiting time.
@@ -11,9 +11,9 @@
 
 use std::time::{Duration, Instant};
 
-use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
+use criterion::{BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use tokio::runtime::Builder;
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, MissedTicks, Reply, System};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
@@ -112,5 +112,47 @@ fn timers(criterion: &mut Criterion) {
     group.finish();
 }
 
-criterion_group!(benches, timers);
+/// An actor with a heartbeat.
+struct Session;
+
+impl Actor for Session {
+    type Msg = ();
+    type Error = Failure;
+
+    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        cx.send_every(HOUR, MissedTicks::Skip, || ());
+        Ok(())
+    }
+
+    async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+fn ticks(criterion: &mut Criterion) {
+    let mut group = criterion.benchmark_group("a tick of each session");
+    group.sample_size(10);
+    for sessions in [100_u64, 100_000] {
+        let runtime = Builder::new_current_thread()
+            .enable_time()
+            .start_paused(true)
+            .build()
+            .expect("one thread");
+        let _entered = runtime.enter();
+        let system = System::new("bench");
+        for _ in 0..sessions {
+            system.spawn(Session);
+        }
+
+        // The paused clock passes a tick only after all sessions have handled it.
+        runtime.block_on(tokio::time::sleep(HOUR / 2));
+        group.throughput(Throughput::Elements(sessions));
+        group.bench_function(BenchmarkId::from_parameter(sessions), |bench| {
+            bench.iter(|| runtime.block_on(tokio::time::sleep(HOUR)));
+        });
+    }
+    group.finish();
+}
+
+criterion_group!(benches, timers, ticks);
 criterion_main!(benches);

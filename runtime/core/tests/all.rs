@@ -28,6 +28,7 @@ mod streams;
 mod system;
 mod tasks;
 mod tell;
+mod timer_model;
 mod timers;
 #[cfg(feature = "tower")]
 mod tower;

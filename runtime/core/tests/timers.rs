@@ -189,7 +189,7 @@ async fn missed_ticks_follow_their_policy_after_a_runtime_stall() {
         clock.tell(every).await.unwrap();
         assert_eq!(told.within(SECOND / 2).await, "");
 
-        // No task runs from 0.5 to 4.7, not even the timer wheel.
+        // No task runs from 0.5 to 4.7, not even the one that fires timers.
         tokio::time::advance(Duration::from_millis(4200)).await;
         let ticks = told.within(Duration::from_millis(2050)).await;
         assert_eq!(ticks, expected, "{missed:?}");
@@ -198,7 +198,7 @@ async fn missed_ticks_follow_their_policy_after_a_runtime_stall() {
 
 #[tokio::test(start_paused = true)]
 async fn an_interval_keeps_its_phase_while_its_actor_is_busy() {
-    // The wheel has a resolution of a millisecond, so it is late for most ticks of this period.
+    // Timers have a resolution of a millisecond, so most ticks of this period are late.
     let period = Duration::from_micros(1250);
     for missed in [MissedTicks::Skip, MissedTicks::Burst] {
         let system = System::new("test");

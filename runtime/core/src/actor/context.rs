@@ -28,6 +28,8 @@ pub struct Context<A: Actor> {
     pub(crate) message: Option<Arc<MessageContext>>,
     /// Whether the current message is the request of an ask, so that a host can pass it on as such.
     pub(crate) is_request: bool,
+    /// Set when the run loop takes the message of a timer, and cleared when it next tries to park.
+    pub(crate) has_ticked: bool,
     /// The label of the message that is being handled.
     pub(crate) in_handler: Option<&'static str>,
 }
@@ -38,6 +40,7 @@ impl<A: Actor> Context<A> {
             cell,
             message: None,
             is_request: false,
+            has_ticked: false,
             in_handler: None,
         }
     }
@@ -68,6 +71,7 @@ impl<A: Actor> Context<A> {
             cell: self.cell.clone(),
             message: self.message.clone(),
             is_request: self.is_request,
+            has_ticked: false,
             in_handler: None,
         }
     }

@@ -123,8 +123,11 @@ pub(crate) enum Sender {
 pub(crate) trait Reservation: Send + Sync {
     /// Which incarnation the message is for.
     fn incarnation(&self) -> u64;
-    /// Whether it was cancelled.
+    /// Whether it was cancelled. The run loop asks once, when it takes the message.
     fn is_void(&self) -> bool;
+    fn is_of_timer(&self) -> bool {
+        false
+    }
     /// The message has left the mailbox.
     fn release(self: Arc<Self>);
 }

@@ -10,7 +10,7 @@ use treewarden_base::env;
 
 use super::{Inner, System};
 use crate::{
-    actor::{timer::Wheels, watchdog::Watchdog},
+    actor::{timer::Alarms, watchdog::Watchdog},
     base::task_scheduler::TaskScheduler,
     message::{coop, dead_letter::DeadLetters},
     monitoring::{
@@ -139,7 +139,7 @@ impl SystemBuilder {
                 idle: Arc::default(),
                 watchdog: Arc::new(Watchdog::new(self.hung_max)),
                 deadlock_detector: Arc::default(),
-                wheels: Wheels::default(),
+                alarms: Alarms::default(),
                 seed,
                 propagates_spans: self.propagates_spans,
                 task_scheduler: self.task_scheduler,

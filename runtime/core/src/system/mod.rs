@@ -37,7 +37,7 @@ use treewarden_base::task;
 use crate::{
     actor::{
         deadlock::DeadlockDetector, idle::IdleList, injection::Injector, reference::ActorRef,
-        timer::Wheels, watchdog::Watchdog,
+        timer::Alarms, watchdog::Watchdog,
     },
     base::task_scheduler::TaskScheduler,
     message::dead_letter::DeadLetters,
@@ -88,7 +88,7 @@ pub(crate) struct Inner {
     idle: Arc<IdleList>,
     watchdog: Arc<Watchdog>,
     deadlock_detector: Arc<DeadlockDetector>,
-    wheels: Wheels,
+    alarms: Alarms,
     seed: u64,
     propagates_spans: bool,
     task_scheduler: Option<Arc<dyn TaskScheduler>>,
@@ -317,9 +317,9 @@ impl System {
         self.inner.closed.load(Ordering::SeqCst)
     }
 
-    /// Returns the timer wheels.
-    pub(crate) fn wheels(&self) -> &Wheels {
-        &self.inner.wheels
+    /// Returns the queues that wake the timers of actors.
+    pub(crate) fn alarms(&self) -> &Alarms {
+        &self.inner.alarms
     }
 
     /// Returns the detector that watches senders waiting for capacity.

@@ -3,8 +3,9 @@
 //! A run loop's future is large enough for the actor's largest future: a handler, the factory or a
 //! hook. That is often larger than the actor's state, and an idle actor does not need it. The run
 //! loop is therefore boxed, and it *rests*: the box is dropped, and the next wake-up allocates a
-//! new one. It rests whenever it parks with a mailbox that holds no memory, which is after a start
-//! and after the mailbox has [freed its memory](crate::actor::idle). It also rests between incarnations.
+//! new one. It rests whenever it parks with a mailbox that holds no memory, which is after a start,
+//! after a timer's message that ended a rest, and after the mailbox has
+//! [freed its memory](crate::actor::idle). It also rests between incarnations.
 //! An actor that keeps receiving messages keeps its box, so those messages cause no allocation.
 //!
 //! A run loop rests only after it has registered the task's waker with its signal, and has then
@@ -263,6 +264,34 @@ mod tests {
         assert!(!holds_memory().await);
         actor.tell(3).await.unwrap();
         assert!(holds_memory().await);
+    }
+
+    /// Has a heartbeat.
+    struct Ticking;
+
+    impl Actor for Ticking {
+        type Msg = ();
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            cx.send_every(Duration::from_secs(1), crate::MissedTicks::Skip, || ());
+            Ok(())
+        }
+
+        async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
+            Ok(())
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn actor_that_only_ticks_rests_between_its_ticks() {
+        let cell = System::new("test").spawn(Ticking).cell;
+        for ticks in 1..=10 {
+            tokio::time::sleep(Duration::from_millis(1001)).await;
+            assert_eq!(cell.core.handled(), ticks);
+            assert!(!cell.queue.holds_memory() && !cell.core.is_listed());
+            assert!(cell.queue.consume().is_some(), "the run loop rests");
+        }
     }
 
     /// Replies with a running sum, and records when it is started, stopped and dropped.

@@ -1,5 +1,5 @@
-//! Rarely used state of an address: watchers, an observer, an incarnation's resources, a stash,
-//! tasks and an unreported exit.
+//! Rarely used state of an address: watchers, an observer, an incarnation's timers and other
+//! resources, a stash, tasks and an unreported exit.
 //!
 //! The state is boxed behind a lock and allocated on first use. An idle actor without it pays one
 //! word, and exits without allocating the box or taking the lock. `marks` records the few facts
@@ -32,6 +32,7 @@ use crate::{
         host::{Life, Observer},
         monitor::{MonitorEvent, Watcher},
         tasks::Tasks,
+        timer::Timers,
     },
     failure::{Failure, exit::ExitReason},
 };
@@ -61,6 +62,7 @@ pub(super) struct ColdState {
     /// released when the address ends.
     observer: Option<Arc<dyn Observer>>,
     last_exit: Option<LastExit>,
+    timers: Option<Arc<dyn Timers>>,
     colder: Option<Box<ColderState>>,
 }
 
@@ -96,14 +98,10 @@ impl ColdState {
     }
 }
 
-/// A resource that ends with its incarnation, such as a timer or a stream.
+/// A resource that ends with its incarnation, such as a task or a stream.
 pub(crate) trait Resource: Send + Sync {
     /// Called when the incarnation has ended, after the resource was removed from its list.
     fn end(&self);
-
-    fn is_timer(&self) -> bool {
-        false
-    }
 }
 
 struct LastExit {
@@ -173,9 +171,10 @@ impl Core {
     }
 
     /// Returns whether the address has had a watcher, a resource, a stash, a task or a failure
-    /// request.
+    /// request, or whether its incarnation has had a timer.
     pub(super) fn has_extras(&self) -> bool {
-        self.cold().is_some_and(|cold| cold.colder.is_some())
+        self.cold()
+            .is_some_and(|cold| cold.colder.is_some() || cold.timers.is_some())
     }
 
     /// Returns whether the current incarnation has recorded a failure or a kill as its exit.
@@ -319,23 +318,27 @@ impl Core {
 
         // If the box exists, even an orderly exit is stored there, because `last_exit` reads the
         // box before the marks.
-        let resources = {
+        let (timers, resources) = {
             let mut cold = cold.unwrap_or_else(|| self.make_cold());
             cold.last_exit = Some(LastExit {
                 incarnation,
                 reason,
                 told: false,
             });
-            cold.colder.as_mut().map(|colder| {
+            let resources = cold.colder.as_mut().map(|colder| {
                 // Idleness is only tracked for timers, which end with the incarnation.
                 colder.idle = None;
                 std::mem::take(&mut colder.resources)
-            })
+            });
+            (cold.timers.take(), resources)
         };
         self.marks
             .fetch_and(!mark::IDLENESS_WATCHED, Ordering::SeqCst);
 
         // The resources end outside the lock, because they may unregister themselves.
+        if let Some(timers) = timers {
+            timers.end();
+        }
         for (_, resource) in resources.into_iter().flatten() {
             resource.end();
         }
@@ -355,11 +358,25 @@ impl Core {
         is_it.then(|| resources.remove(key))
     }
 
+    /// Returns the timers of the current incarnation. `create` runs under the lock if it has none.
+    pub(crate) fn timers(&self, create: &dyn Fn() -> Arc<dyn Timers>) -> Arc<dyn Timers> {
+        let mut cold = self.cold().unwrap_or_else(|| self.make_cold());
+        // A handler that was abandoned while it set a timer can leave a set behind.
+        let stale = cold
+            .timers
+            .take_if(|timers| timers.incarnation() != self.incarnation());
+        let timers = cold.timers.get_or_insert_with(create).clone();
+        drop(cold);
+
+        if let Some(stale) = stale {
+            stale.end();
+        }
+        timers
+    }
+
     pub(crate) fn has_timers(&self) -> bool {
-        self.cold().is_some_and(|cold| {
-            let mut resources = cold.colder.iter().flat_map(|colder| &colder.resources);
-            resources.any(|(_, resource)| resource.is_timer())
-        })
+        let timers = self.cold().and_then(|cold| cold.timers.clone());
+        timers.is_some_and(|timers| !timers.is_empty())
     }
 
     /// Returns the task set in order to start a task, creating the set if necessary.

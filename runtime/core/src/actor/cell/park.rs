@@ -15,14 +15,17 @@ pub(super) enum Parked {
     No,
     /// Parked. The mailbox was used recently and still holds memory.
     WithMemory,
-    /// Parked. The mailbox has long been unused and holds no memory.
+    /// Parked. The mailbox holds no memory.
     WithoutMemory,
 }
 
 impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     /// Tries to park, and joins the list of actors with [memory to free](crate::actor::idle).
+    ///
+    /// An actor that only a timer has woken frees that memory at once instead. Its next tick is at
+    /// least a millisecond away, and a population that ticks would otherwise never rest.
     #[inline(always)]
-    pub(super) fn park(&mut self) -> Parked {
+    pub(super) fn park(&mut self, has_ticked: bool) -> Parked {
         if !self.consumer.park() {
             return Parked::No;
         }
@@ -33,6 +36,9 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
         }
         if !core.is_listed() {
             crate::base::cold_path();
+            if has_ticked {
+                self.consumer.trim();
+            }
             if !self.cell.queue.holds_memory() {
                 return Parked::WithoutMemory;
             }

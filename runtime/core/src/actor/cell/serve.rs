@@ -48,9 +48,10 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     instance.cx.settle_message();
                     instance.cx.in_handler = None;
                     // An actor that receives one message at a time parks without first checking for
-                    // a second one.
-                    if budget.expects_no_more() && serving.cell.core.commands() == 0 {
-                        serving.park()
+                    // a second one, and so does an actor that has handled the message of a timer.
+                    let expects_no_more = budget.expects_no_more() || instance.cx.has_ticked;
+                    if expects_no_more && serving.cell.core.commands() == 0 {
+                        serving.park(std::mem::take(&mut instance.cx.has_ticked))
                     } else {
                         Parked::No
                     }
@@ -95,7 +96,7 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     budget = budget.next();
                     continue;
                 }
-                Next::Park => match serving.park() {
+                Next::Park => match serving.park(std::mem::take(&mut instance.cx.has_ticked)) {
                     Parked::No => {
                         budget = budget.next();
                         continue;
@@ -276,6 +277,10 @@ pub(super) fn admit<A: Actor>(
         return Err(reason);
     }
     cx.is_request = header.is_request();
+    let reservation = header
+        .get()
+        .and_then(|context| context.reservation.as_ref());
+    cx.has_ticked |= reservation.is_some_and(|reservation| reservation.0.is_of_timer());
     // Release any reserved slot for the next message. Most messages with a reservation have no
     // other metadata.
     let context = header.take().and_then(MessageContext::without_reservation);
