@@ -17,8 +17,9 @@ Usage: peers [--quick] [--rounds N] [--only WORKLOAD]... [--system SYSTEM]... [-
 
   --quick            smaller sizes, 3 rounds; begins no round that would end after 10 minutes
   --rounds N         the number of rounds, 1 to 100 (default 5)
-  --only WORKLOAD    tell-1, tell-4, tell-1-64b, tell-4-64b, ask-1, ask-64, ping-pong, ring, fan-out, spawn, stop,
-                     bytes, crash-p50, crash-p99, restart, child-start, child-stop, child-bytes or peak-memory; can be repeated
+  --only WORKLOAD    tell-1, tell-4, tell-1-64b, tell-4-64b, ask-1, ask-64, fan-out, spawn, stop, bytes, crash-p50,
+                     crash-p99, restart, child-bytes or peak-memory; can be repeated. ping-pong, ring, child-start
+                     and child-stop run only if they are named, because `cargo savina` has replaced them
   --system SYSTEM    treewarden, ractor, kameo, actix, actix-one, xtra, tokio, least (what tasks of tokio cost without
                      anything else), wakes (tasks that only wake each other), no-supervisor (children without one),
                      erlang or erlang-gen; can be repeated
@@ -77,10 +78,12 @@ pub(crate) fn parse(args: &mut Args) -> Result<Command, Usage> {
         }
     }
     treewarden_bench_support::warn_about_ractor(cfg!(feature = "ractor"));
+    let mut usual = Workload::ALL.to_vec();
+    usual.retain(|workload| !workload.is_replaced());
     Ok(Command::Compare(Plan {
         scale: if quick { Scale::QUICK } else { Scale::FULL },
         rounds: rounds.unwrap_or(if quick { 3 } else { 5 }),
-        workloads: or_all(workloads, &Workload::ALL),
+        workloads: or_all(workloads, &usual),
         systems: or_all(systems, &System::ALL),
         kinds: or_all(kinds, &RuntimeKind::USUAL),
         json,

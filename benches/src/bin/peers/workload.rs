@@ -57,6 +57,14 @@ impl Workload {
         Workload::PeakMemory,
     ];
 
+    /// Returns whether a workload of `savina` has replaced this row, so that only `--only` runs it.
+    pub(crate) fn is_replaced(self) -> bool {
+        matches!(
+            self,
+            Workload::PingPong | Workload::Ring | Workload::ChildStart | Workload::ChildStop
+        )
+    }
+
     pub(crate) fn name(self) -> &'static str {
         match self {
             Workload::Tell1 => "tell-1",
