@@ -408,3 +408,34 @@ async fn monitor_callback_may_inspect_the_tree() {
     log.sort();
     assert_eq!(log.join(" "), "+a +a -a 1");
 }
+
+#[tokio::test(start_paused = true)]
+async fn handle_finds_its_actor_only_by_its_type_and_until_it_is_removed() {
+    use treewarden_runtime::{Actor, Context, Failure, LookupError, System};
+
+    struct Idle;
+    impl Actor for Idle {
+        type Msg = ();
+        type Error = Failure;
+        async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
+            Ok(())
+        }
+    }
+
+    let tree = Supervisor::dynamic("app")
+        .start(&System::new("test"))
+        .await
+        .unwrap();
+    let idle = Child::actor("idle", |_| async { Ok(Idle) });
+    let child = tree.start_child(idle).await.unwrap();
+    assert_eq!(&child.actor::<()>().unwrap().path(), child.path());
+    assert!(matches!(
+        child.actor::<u8>(),
+        Err(LookupError::OtherType { .. })
+    ));
+    tree.terminate_child(&child).await.unwrap();
+    assert!(matches!(
+        child.actor::<()>(),
+        Err(LookupError::NotFound { .. })
+    ));
+}

@@ -5,9 +5,10 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures_util::{FutureExt, poll};
+use futures_util::{FutureExt, future::BoxFuture, poll};
 use treewarden_runtime::{
-    Deliver, Recipient, RecipientTell, SlowSubscriber, System, TellError, Topic,
+    Actor, Context, Deliver, Ejection, Failure, Recipient, RecipientTell, Router, Routing,
+    SlowSubscriber, System, TellError, Topic, WorkerLoad,
 };
 
 const SUBSCRIBERS: usize = 5000;
@@ -147,4 +148,61 @@ async fn full_subscriber_is_polled_only_when_it_is_woken() {
     }
     assert_eq!(topic.publish('a').await.delivered, 500);
     assert_eq!(polls.load(SeqCst), 2 * 500);
+}
+
+/// Awaits each future that it receives.
+struct Runner;
+
+impl Actor for Runner {
+    type Msg = BoxFuture<'static, ()>;
+    type Error = Failure;
+
+    async fn handle(&mut self, job: Self::Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        job.await;
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn cycle_of_gathers_is_found_although_no_ask_is_woken() {
+    let system = System::new("test");
+    let actors = [system.spawn(Runner), system.spawn(Runner)];
+    for (asker, asked) in [(0, 1), (1, 0)] {
+        let router = Router::new(Routing::RoundRobin);
+        router.add(actors[asked].clone());
+        let gather = async move {
+            let _ = router
+                .gather(|reply| async { reply.send(()) }.boxed())
+                .await;
+        };
+        assert!(actors[asker].try_tell(gather.boxed()).is_ok());
+    }
+    tokio::time::sleep(Duration::from_secs(30)).await;
+    assert!(system.snapshot().to_string().contains("cycle of asks"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn share_of_ejected_workers_follows_readmissions_removals_and_time() {
+    const LENGTH: Duration = Duration::from_secs(10);
+    let system = System::new("test");
+    let ejection = Ejection::after(1).lasting(LENGTH, LENGTH).share_max(0.25);
+    let router = Router::builder(Routing::RoundRobin).eject(ejection).build();
+    let workers: Vec<_> = (0..6).map(|_| system.spawn(Runner)).collect();
+    workers.iter().for_each(|worker| router.add(worker.clone()));
+    let fails_and_is_ejected = |number: usize| {
+        router.report(&workers[number], false);
+        let is_it = |load: &WorkerLoad<_>| load.worker == workers[number] && load.is_ejected;
+        router.workers().iter().any(is_it)
+    };
+
+    assert!(fails_and_is_ejected(0) && !fails_and_is_ejected(1));
+    router.readmit(&workers[0]);
+    assert!(fails_and_is_ejected(1) && !fails_and_is_ejected(2));
+    router.remove(&workers[1]);
+    assert!(fails_and_is_ejected(2) && !fails_and_is_ejected(3));
+    tokio::time::sleep(LENGTH).await;
+    assert!(fails_and_is_ejected(3));
+    tokio::time::sleep(LENGTH).await;
+    router.eject(&workers[4], None);
+    assert!(!fails_and_is_ejected(5));
 }
