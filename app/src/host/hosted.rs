@@ -426,9 +426,11 @@ impl<E: DurableEntity> EventSourced for Hosted<E> {
         };
 
         // An entity that has been unreadable for a while recovers again, in case its data was
-        // repaired. The error ends this incarnation, so the response cannot wait in `effects`.
+        // repaired. The error ends this incarnation and discards `effects`, so only a refusal can
+        // take this path. A request that needs no state, such as the report of an activity,
+        // succeeds and has writes.
         let failure = self.incarnation.failure.as_deref();
-        if failure.is_some_and(LastFailure::is_outdated) {
+        if response.is_err() && failure.is_some_and(LastFailure::is_outdated) {
             reply.send(response);
             return Err(Failure::msg(
                 "the entity is unreadable; its recovery is repeated",

@@ -14,6 +14,25 @@ impl Reduced {
     pub fn paid(&self, _outcome: Outcome<u64>) {}
 }
 
+/// A version of [`Bill`] that cannot decode the stored state.
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "bill", version = 1)]
+struct Unreadable {
+    credit: String,
+}
+
+#[treewarden::entity(name = "bills", key = String)]
+impl Unreadable {
+    pub fn paid(&self, _outcome: Outcome<u64>) {}
+}
+
+async fn charge_slowly(cx: ActivityContext, cents: u64) -> Result<u64, ActivityError> {
+    // This activates the entity.
+    cx.save_progress(&1).await?;
+    sleep(*cx.resource::<Duration>()).await;
+    Ok(cents)
+}
+
 fn options() -> ActivityOptions {
     ActivityOptions::new().retry_for(300 * SECOND)
 }
@@ -87,6 +106,33 @@ fn activity_that_a_release_cannot_run_waits_for_the_rollback() {
                 assert_eq!(problems(&app), "[]");
             });
         }
+    }
+}
+
+#[test]
+fn unreadable_entity_keeps_the_result_of_its_activity() {
+    // An unreadable entity repeats its recovery after a minute.
+    for seconds in [30, 90] {
+        simulate_small(async || {
+            let (mut app, world) = with_failing_activity().await;
+            bill(&app, "k").credit(5).await.unwrap();
+            app.stop(0).await;
+            let restarting = app.restart_with(0, move |app| {
+                app.provide(seconds * SECOND);
+                app.activity("charge", charge_slowly)?;
+                app.entities::<Unreadable>()?;
+                Ok(None)
+            });
+            restarting.await.unwrap();
+            sleep(20 * SECOND).await;
+            assert_has(problems(&app), "unreadable entities");
+            sleep(100 * SECOND).await;
+
+            // The bank is still down, so only the stored result can end the activity with a value.
+            deploy(&mut app, &world, original).await;
+            sleep(10 * SECOND).await;
+            assert_eq!(outcomes(&app, "k").await, [Outcome::Done(500)]);
+        });
     }
 }
 
