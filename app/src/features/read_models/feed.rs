@@ -78,6 +78,8 @@ struct FeedProjection<E: DurableEntity> {
     build: FeedBuild,
     next_version: u64,
     is_at_start: bool,
+    /// The end of the log when this instance resumed. A build that it starts begins no earlier.
+    resumed_at: Cursor,
 }
 
 struct Journals {
@@ -146,6 +148,7 @@ impl<E: DurableEntity> Target for FeedTarget<E> {
             build: FeedBuild::default(),
             next_version: 0,
             is_at_start: false,
+            resumed_at: Cursor::start(),
         }
     }
 }
@@ -227,6 +230,8 @@ impl<E: DurableEntity> Projection for FeedProjection<E> {
         self.build = self.target.journals.load_build().await?;
         self.next_version = self.build.reserved_to;
         self.is_at_start = cursor == Cursor::start();
+        let store = self.target.journals.cursor.store();
+        self.resumed_at = Cursor::log(store.opening(), Cursor::end_of(store));
         Ok(cursor)
     }
 
@@ -241,13 +246,21 @@ impl<E: DurableEntity> Projection for FeedProjection<E> {
         cursor: &Cursor,
     ) -> Result<(), Failure> {
         // Later in a build, a deletion could follow the new entity with its key.
-        if let Some(abandoned) = self.build.abandoned.clone().filter(|_| self.is_at_start)
+        let is_first_batch = self.is_at_start;
+        if let Some(abandoned) = self.build.abandoned.clone().filter(|_| is_first_batch)
             && let Err(error) = self.deliver_deletions(abandoned.parse()?).await
         {
             if !error.downcast_ref().is_some_and(FollowError::is_permanent) {
                 return Err(error);
             }
             tracing::warn!(target: "treewarden::app", %error, "a feed may have missed deletions; see ReadModel::stale_below");
+        }
+
+        // Until its cursor is saved, an error or a crash abandons this build. The next build omits
+        // the entities that are deleted in the meantime, although the handler may have stored them.
+        if is_first_batch && !events.is_empty() {
+            self.build.abandoned = Some(self.resumed_at.to_string());
+            self.target.journals.save_build(&self.build).await?;
         }
 
         self.deliver(events).await?;

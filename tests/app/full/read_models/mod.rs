@@ -1,4 +1,5 @@
-//! Read models of an app, in views. `tests/app/e2e` has those in PostgreSQL.
+//! Read models of an app, in views and feeds. `tests/app/e2e` has those in PostgreSQL.
 
+mod feeds;
 mod indexes;
 mod views;
