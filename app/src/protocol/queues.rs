@@ -96,8 +96,8 @@ pub(crate) enum Cause {
     Quarantined,
     /// The handler would multiply a loop that has filled its share of the backlog.
     Looping,
-    /// This release does not have an activity's function, or cannot decode its input, its progress
-    /// or the command with its result.
+    /// This release does not have an outbox or an activity's function, or cannot decode the
+    /// activity's input, its progress or the command with its result.
     Unsupported,
 }
 

@@ -19,7 +19,7 @@ const STUCK_LONG_AFTER: Duration = Duration::from_secs(600);
 const STEADY_RETRY_AFTER: u32 = 5;
 /// The range from which that interval is drawn.
 const STEADY_RETRY_MS: std::ops::Range<u64> = 1500..3000;
-/// Only another release can run an unsupported activity, and that one starts without this delay.
+/// Only another release can run unsupported work, and that one starts without this delay.
 const UNSUPPORTED_RETRY: Duration = Duration::from_secs(3600);
 const ERROR_BYTES_MAX: usize = 512;
 

@@ -45,7 +45,7 @@ impl Work for OutboxWork {
 async fn call(attempt: &Attempt) -> Attempted {
     let Some(outbox) = attempt.shared.get::<Outboxes>().named(&attempt.queue) else {
         let error = "this program has no such outbox; add it with App::outbox";
-        return failure(Cause::Certain, error);
+        return failure(Cause::Unsupported, error);
     };
     let number = attempt.begin.attempt;
     let slot = outbox.slots.take(attempt.share(), number).map(Ok);

@@ -156,3 +156,27 @@ fn messages_of_a_removed_outbox_are_kept_and_reported() {
         until("the next attempt", || remote.script.runs("x") == 2).await;
     });
 }
+
+#[test]
+fn release_without_an_outbox_uses_none_of_its_attempts() {
+    simulate_small(async || {
+        let (mut app, remote) = start().await;
+        remote.script.with(|script| script.held.insert("x".into()));
+        act(&app, "a", [Step::Deliver("x".into())]).await;
+        until("the attempt", || remote.script.runs("x") == 1).await;
+        app.kill(0);
+        let without = |app: &mut App| probes(app, &Script::default());
+        app.restart_with(0, without).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(60)).await;
+
+        app.stop(0).await;
+        remote
+            .script
+            .with(|script| script.failing.insert("x".into()));
+        app.restart_with(0, build(remote.clone())).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(60)).await;
+        until_metric(&app, "app_queue_dead_letters", "outbox/texts", 1).await;
+        // The kill has interrupted the first attempt, which therefore does not count.
+        assert_eq!(remote.keys("x").len(), 1 + 3);
+    });
+}
