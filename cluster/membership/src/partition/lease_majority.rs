@@ -71,4 +71,8 @@ impl PartitionPolicy for LeaseMajority {
     fn needs_lease(&self) -> bool {
         true
     }
+
+    fn requests_lease_after(&self) -> Option<Duration> {
+        Some(self.stability.stable_after)
+    }
 }

@@ -112,6 +112,13 @@ pub trait PartitionPolicy: Debug + Send {
         false
     }
 
+    /// Returns how long the view must be stable before the policy requests the lease, if that is
+    /// known.
+    #[doc(hidden)]
+    fn requests_lease_after(&self) -> Option<Duration> {
+        None
+    }
+
     /// Returns whether another authority decides which members serve. A member that was declared
     /// down then rejoins without a quorum, and lost members are contacted more often.
     #[doc(hidden)]

@@ -370,6 +370,23 @@ impl<M> ActorRef<M> {
         self.cell.core.is_handling() && self.state() == AddressState::Running
     }
 
+    /// Returns whether stashed messages or task results wait outside the mailbox.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_stashed(&self) -> bool
+    where
+        M: Send + 'static,
+    {
+        self.cell.has_stashed()
+    }
+
+    /// Keeps a shutdown of the system from stopping this actor, because an older tree or node needs
+    /// it for its own stop. The caller must stop the actor.
+    #[doc(hidden)]
+    pub fn leave_stop_to_owner(&self) {
+        self.cell.core.leave_stop_to_owner();
+    }
+
     /// How full the mailbox is, and how much it refused and shed. May have changed by the time this
     /// returns.
     pub fn mailbox_load(&self) -> MailboxLoad {

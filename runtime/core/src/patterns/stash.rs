@@ -246,6 +246,11 @@ impl<M: Send + 'static> Cell<M> {
         with(stashed.expect("an address has messages of one type"))
     }
 
+    pub(crate) fn has_stashed(&self) -> bool {
+        self.core.has_stash()
+            && self.with_stash(|stashed| !stashed.waiting.is_empty() || !stashed.replay.is_empty())
+    }
+
     /// Schedules a message after the unstashed ones and before the mailbox. Callable from any
     /// thread.
     pub(crate) fn replay(&self, envelope: Envelope<M>) {

@@ -276,6 +276,10 @@ impl<M: Send + 'static> Root for Cell<M> {
 
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(async move {
+            if self.core.is_stopped_by_owner() {
+                return;
+            }
+
             let (mut monitor, inbox) = crate::actor::monitor::Monitor::new();
             self.watch(inbox);
             self.stop(false);

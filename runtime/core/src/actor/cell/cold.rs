@@ -52,6 +52,8 @@ pub(super) mod mark {
     pub(super) const HAS_STASH: u8 = 1 << 5;
     /// The address has had an intake.
     pub(super) const HAS_INTAKE: u8 = 1 << 6;
+    /// A shutdown of the system leaves the stop of the actor to its owner.
+    pub(super) const STOPPED_BY_OWNER: u8 = 1 << 7;
 }
 
 /// See the [module](self). Every supervised address has this state, so the fields that few of them
@@ -201,6 +203,14 @@ impl Core {
 
     pub(crate) fn is_supervised(&self) -> bool {
         self.observer().is_some()
+    }
+
+    pub(crate) fn leave_stop_to_owner(&self) {
+        self.marks.fetch_or(mark::STOPPED_BY_OWNER, Ordering::SeqCst);
+    }
+
+    pub(crate) fn is_stopped_by_owner(&self) -> bool {
+        self.is_marked(mark::STOPPED_BY_OWNER)
     }
 
     /// Returns whether a shutdown may leave this address behind.
