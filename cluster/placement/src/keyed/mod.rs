@@ -46,8 +46,9 @@ const NAME_BYTES_MAX: usize = 128;
 /// already in the mailbox. A failure is logged, and affects no other key.
 ///
 /// A failed start is retried four times within a second. The queued tells then become dead letters,
-/// and the queued asks fail with `Dead`. A [start](Self::start_timeout) or a
-/// [cleanup](Self::shutdown_timeout) that hangs is killed.
+/// and the queued asks fail with `Dead`. The same applies to an actor that keeps exiting without
+/// handling a call, for example because it stops itself in `started`. A
+/// [start](Self::start_timeout) or a [cleanup](Self::shutdown_timeout) that hangs is killed.
 ///
 /// # Moves and failures of nodes
 ///

@@ -20,7 +20,7 @@ use treewarden_runtime::{
     plumbing::guest::{self, Travelling},
 };
 
-use super::{Actors, Entry, Phase, log_limited};
+use super::{Actors, Entry, Phase, Progress, log_limited};
 
 /// From this length of a backlog until it is empty, senders wait for their turns.
 const BACKLOG_FULL: usize = 256;
@@ -228,6 +228,7 @@ impl<M: RemoteMessage> Actors<M> {
         let entry = state.entries.get_mut(key)?;
         entry.is_receiving = true;
         entry.called_at = Instant::now();
+        entry.progress.note_call();
         if replies.strong_count() > 0 {
             // Removing the answered ones only before the list would grow keeps the cost constant.
             if entry.open_replies.len() == entry.open_replies.capacity() {
@@ -241,7 +242,7 @@ impl<M: RemoteMessage> Actors<M> {
             key,
             actor: entry.actor.clone(),
             exits: entry.exits,
-            is_failing: entry.failed_starts > 0,
+            is_failing: entry.is_failing,
         })
     }
 
@@ -295,6 +296,7 @@ impl<M: Send + 'static> Receiver<'_, M> {
         entry.actor = actor;
         entry.draining = Some(std::mem::replace(&mut entry.host, host));
         entry.phase = Phase::Exited;
+        entry.progress = Progress::default();
         true
     }
 }

@@ -6,6 +6,7 @@
 //! An actor is not removed during a [delivery](deliveries).
 
 mod deliveries;
+mod progress;
 
 use std::{
     collections::BTreeMap,
@@ -26,10 +27,11 @@ use treewarden_runtime::{
     plumbing::guest,
 };
 
-use self::deliveries::Backlog;
+use self::{deliveries::Backlog, progress::Progress};
 use super::{Settings, predecessors::Predecessors, reports::log_limited};
 
-/// After this many failed starts in a row, the queued messages become dead letters.
+/// After this many failed starts in a row, the queued messages become dead letters. An exit without
+/// [`Progress`] counts as a failed start.
 const START_ATTEMPTS_MAX: u32 = 5;
 
 /// The delay after the first failed start. It doubles with each further one.
@@ -79,6 +81,9 @@ struct Entry<M> {
     has_timed_out: bool,
     exits: u64,
     failed_starts: u32,
+    /// Whether the last start has failed, and none has succeeded since.
+    is_failing: bool,
+    progress: Progress,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -186,8 +191,23 @@ impl<M: Send + 'static> Actors<M> {
         entry.host.mark(AddressState::Restarting);
         entry.exits += 1;
         entry.phase = Phase::Exited;
+        entry.is_failing = !has_started;
+
+        let queued = entry.host.queue_depth();
+        let has_progressed = entry.progress.note_exit(entry.host.handled(), queued);
         if !has_started {
             self.back_off(key, entry, has_timed_out);
+        } else if has_progressed {
+            entry.failed_starts = 0;
+        } else {
+            log_limited!(
+                self.settings,
+                warn,
+                "an actor exited without handling a call, which counts as a failed start",
+                path = &*self.path_of(key)
+            );
+            let is_last_attempt = false;
+            self.back_off(key, entry, is_last_attempt);
         }
         state.settle(key);
     }
@@ -218,7 +238,7 @@ impl<M: Send + 'static> Actors<M> {
         entry.timer = None;
         if entry.draining.is_none() {
             entry.phase = Phase::Running;
-            entry.failed_starts = 0;
+            entry.is_failing = false;
         }
     }
 
@@ -268,11 +288,11 @@ impl<M: Send + 'static> Actors<M> {
     }
 
     /// Delays the next start. After the last attempt, it discards the messages that wait for it.
-    fn back_off(self: &Arc<Self>, key: &Arc<str>, entry: &mut Entry<M>, has_timed_out: bool) {
+    fn back_off(self: &Arc<Self>, key: &Arc<str>, entry: &mut Entry<M>, is_last_attempt: bool) {
         entry.failed_starts += 1;
         entry.phase = Phase::Backoff;
         let mut delay = backoff::grown(START_BACKOFF, Duration::MAX, 2.0, entry.failed_starts);
-        if entry.failed_starts == START_ATTEMPTS_MAX || has_timed_out {
+        if entry.failed_starts == START_ATTEMPTS_MAX || is_last_attempt {
             entry.host.discard_queue(DeadLetterReason::Stopped);
             entry.failed_starts = 1;
             delay = START_BACKOFF;
@@ -381,6 +401,8 @@ impl<M: Send + 'static> Entry<M> {
             has_timed_out: false,
             exits: 0,
             failed_starts: 0,
+            is_failing: false,
+            progress: Progress::default(),
         }
     }
 

@@ -105,6 +105,34 @@ fn key_that_never_starts_fails_only_its_own_calls() {
 }
 
 #[test]
+fn actor_that_stops_in_started_counts_as_a_failed_start() {
+    let mut game = Game::alone(|keyed| keyed);
+    let answer = game.on(0, async |rooms| rooms.of(CLOSED).ask(Msg::Locate).await);
+    assert_eq!(answer, Err(AskError::Dead.into()));
+
+    game.cluster.run_for(2 * SECOND);
+    assert_eq!(game.starts(CLOSED), 5);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
+
+#[test]
+fn actor_that_crashes_on_its_own_messages_handles_its_calls_and_ends() {
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        let room = rooms.of(DOOMED);
+        for _ in 0..10 {
+            room.tell(Msg::Crash).await.unwrap();
+        }
+        room.tell(Msg::Note(1)).await.unwrap();
+    });
+
+    game.cluster.run_for(2 * SECOND);
+    assert_eq!(game.notes(DOOMED), [1]);
+    assert!(game.starts(DOOMED) < 30, "{}", game.starts(DOOMED));
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
+
+#[test]
 fn slow_factory_delays_only_its_own_key() {
     let mut game = Game::alone(|keyed| keyed);
     game.on(0, async |rooms| {

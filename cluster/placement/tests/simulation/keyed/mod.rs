@@ -37,6 +37,14 @@ const SLOW_TIME: Duration = Duration::from_secs(7);
 /// The factory never returns for the keys that start with this.
 const UNBORN: &str = "unborn";
 
+/// The actor of this key stops itself in `started`.
+const CLOSED: &str = "closed";
+/// The actor of this key sends itself `Crash` in `started`.
+const DOOMED: &str = "doomed";
+
+/// More starts of one key are a loop, in which virtual time would never advance.
+const STARTS_MAX: usize = 1000;
+
 const RETURNED: &str = "returned";
 
 #[derive(Serialize, Deserialize)]
@@ -84,7 +92,9 @@ struct Room {
 impl Room {
     async fn new(key: String, machine: usize, log: Arc<Mutex<Log>>) -> Result<Self, Failure> {
         *log.locked().starts.entry(key.clone()).or_default() += 1;
+        let is_looping = log.locked().starts[&key] > STARTS_MAX;
         match &*key {
+            _ if is_looping => return Err(Failure::msg("this key starts too often")),
             key if key.starts_with(BROKEN) => return Err(Failure::msg("this key never starts")),
             key if key.starts_with(UNBORN) => std::future::pending().await,
             SLOW => sleep(SLOW_TIME).await,
@@ -114,6 +124,15 @@ impl Drop for Room {
 impl Actor for Room {
     type Msg = Msg;
     type Error = Failure;
+
+    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        match &*self.key {
+            CLOSED => cx.stop(),
+            DOOMED => assert!(cx.myself().try_tell(Msg::Crash).is_ok()),
+            _ => {}
+        }
+        Ok(())
+    }
 
     async fn handle(&mut self, message: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         match message {

@@ -1,0 +1,35 @@
+//! [`Progress`], which detects an actor that exits again and again without getting anywhere.
+//!
+//! An actor starts again while its mailbox has messages. That would never end for one that stops in
+//! `started`, or that sends itself a message there and exits because of that message.
+
+/// What the incarnations of one address have handled.
+#[derive(Default)]
+pub(super) struct Progress {
+    /// The number of handled messages at the last exit.
+    handled: u64,
+    /// The number of queued messages at the last exit.
+    inherited: usize,
+    /// The most messages that must be handled until no call through the key is queued.
+    until_last_call: usize,
+}
+
+impl Progress {
+    pub(super) fn note_call(&mut self) {
+        self.until_last_call = usize::MAX;
+    }
+
+    /// Records an exit, and returns whether the incarnation has made progress. `handled` counts the
+    /// messages of all incarnations.
+    pub(super) fn note_exit(&mut self, handled: u64, queued: usize) -> bool {
+        let newly_handled = handled - std::mem::replace(&mut self.handled, handled);
+        let inherited = std::mem::replace(&mut self.inherited, queued);
+        let got_closer_to_a_call = newly_handled > 0 && self.until_last_call > 0;
+
+        // Task results count as handled too, so only one message has certainly left the mailbox.
+        self.until_last_call -= usize::from(got_closer_to_a_call);
+        self.until_last_call = self.until_last_call.min(queued);
+
+        queued == 0 || got_closer_to_a_call || newly_handled > inherited as u64
+    }
+}
