@@ -4,8 +4,8 @@
 //!
 //! 1. The bucket withdraws its name, so that further calls wait for the next holder.
 //! 2. Its ingress actor drains, which includes the calls that other nodes have accepted.
-//! 3. Each actor stops when its mailbox is empty and its asks are answered. The next holder can
-//!    then start that key.
+//! 3. Each actor stops when its mailbox and its stash are empty, and its asks are answered. The next
+//!    holder can then start that key.
 
 use std::{
     convert::Infallible,
@@ -174,7 +174,7 @@ impl<M: RemoteMessage> Bucket<M> {
                 if self.actors.count() == 0 {
                     return true;
                 }
-                self.actors.stop_idle(Duration::ZERO);
+                self.actors.stop_finished();
                 self.report_stops();
             }
 

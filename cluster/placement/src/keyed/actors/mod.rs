@@ -315,11 +315,19 @@ impl<M: Send + 'static> Actors<M> {
 
     /// Stops the actors that have no work, and have had no call for `idle_time`.
     pub(super) fn stop_idle(&self, idle_time: Duration) {
+        self.stop_without_work(|entry, now| now.duration_since(entry.called_at) >= idle_time);
+    }
+
+    /// Stops the actors that have handled all of their calls, including the stashed ones.
+    pub(super) fn stop_finished(&self) {
+        self.stop_without_work(|entry, _| !entry.actor.has_stashed());
+    }
+
+    fn stop_without_work(&self, may_stop: impl Fn(&Entry<M>, Instant) -> bool) {
         let now = Instant::now();
         let state = self.state.locked();
         for (key, entry) in &state.entries {
-            let is_idle = now.duration_since(entry.called_at) >= idle_time;
-            if is_idle && !entry.has_work(now) && !state.backlogs.contains_key(key) {
+            if may_stop(entry, now) && !entry.has_work(now) && !state.backlogs.contains_key(key) {
                 entry.stop();
             }
         }

@@ -61,6 +61,9 @@ enum Msg {
     Pass(ActorHandle<Msg>, u32),
     /// Takes this time, and is then appended to the log of its key.
     Work(Duration, u32),
+    /// Starts a task that takes this time. Notes are stashed until it sends `Loaded`.
+    Load(Duration),
+    Loaded,
     Stop,
     Drain,
     Crash,
@@ -87,6 +90,7 @@ struct Room {
     key: String,
     machine: usize,
     log: Arc<Mutex<Log>>,
+    is_loading: bool,
 }
 
 impl Room {
@@ -106,7 +110,7 @@ impl Room {
             locked.overlaps.push(key.clone());
         }
         drop(locked);
-        Ok(Self { key, machine, log })
+        Ok(Self { key, machine, log, is_loading: false })
     }
 
     fn note(&self, key: &str, number: u32) {
@@ -136,7 +140,16 @@ impl Actor for Room {
 
     async fn handle(&mut self, message: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         match message {
+            Msg::Note(_) if self.is_loading => cx.stash(message).unwrap(),
             Msg::Note(number) => self.note(&self.key, number),
+            Msg::Load(time) => {
+                self.is_loading = true;
+                cx.pipe(sleep(time), |()| Msg::Loaded).await;
+            }
+            Msg::Loaded => {
+                self.is_loading = false;
+                cx.unstash();
+            }
             Msg::Work(time, number) => {
                 sleep(time).await;
                 self.note(&self.key, number);

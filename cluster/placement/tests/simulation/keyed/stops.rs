@@ -121,3 +121,25 @@ fn reply_whose_ask_has_timed_out_delays_no_stop() {
     });
     game.stop_promptly(1, Stop::TreeFirst);
 }
+
+#[test]
+fn handover_waits_for_stashed_tells() {
+    for is_singleton in [false, true] {
+        let mut game = Game::alone(|keyed| keyed);
+        let log = game.log.clone();
+        let rooms = game.rooms(0);
+        game.cluster.on(0, async move |program| {
+            let factory = move |_| Room::new("a".to_owned(), 0, log.clone());
+            let singleton = Singleton::new("a", &program.node, factory);
+            let mut room = rooms.of("a");
+            if is_singleton {
+                room = singleton.handle();
+                program.tree.start_child(singleton).await.unwrap();
+            }
+            room.tell(Msg::Load(SECOND)).await.unwrap();
+            room.tell(Msg::Note(1)).await.unwrap();
+        });
+        game.stop_promptly(1, Stop::TreeFirst);
+        assert_eq!(game.notes("a"), [1], "singleton: {is_singleton}");
+    }
+}
