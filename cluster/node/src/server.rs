@@ -49,8 +49,10 @@ impl<M: RemoteMessage> Server<M> {
         name: &str,
         target: &str,
     ) -> Result<Serving, ExposeError> {
+        let actor = self.start(node.system(), node.links(), name, target)?;
+        actor.leave_stop_to_owner();
         Ok(Serving {
-            actor: self.start(node.system(), node.links(), name, target)?,
+            actor,
             node: node.clone(),
             target: target.to_owned(),
         })

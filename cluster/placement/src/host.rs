@@ -195,11 +195,17 @@ async fn serve(
     node.groups().join(HOSTS, &actor.0)?;
     cx.ready();
 
-    tokio::select! {
-        reason = tree.ended() => return Err(Failure::msg(format!("the tree of the placement host exited: {reason}"))),
-        reason = actor.0.closed() => return Err(Failure::msg(format!("the placement host exited: {reason}"))),
+    let exit = tokio::select! {
+        reason = tree.ended() => Some(format!("the tree of the placement host exited: {reason}")),
+        reason = actor.0.closed() => Some(format!("the placement host exited: {reason}")),
         never = stop_items_when_lost(&node, &books) => match never {},
-        () = cx.cancelled() => {}
+        () = cx.cancelled() => None,
+    };
+
+    // A shutdown of the system stops the actor and the tree ahead of this child. A failure would kill
+    // the placed children.
+    if let Some(exit) = exit.filter(|_| !cx.system().is_closed()) {
+        return Err(Failure::msg(exit));
     }
 
     // The actor stops first, so that it starts no child in a tree that is shutting down.
@@ -207,6 +213,7 @@ async fn serve(
     actor.0.closed().await;
     drop(registration);
     tree.close().await;
+    cx.cancelled().await;
     Ok(())
 }
 

@@ -156,9 +156,12 @@ impl Node {
         let local = self.system().topic(format!("{group}@{}", self.id()));
         let local = local.map_err(|_| other_type())?;
         let relay = Relay(local.clone());
+        let relay = crate::internal::spawn(self.system(), &format!("topic/{name}"), relay);
+        // The drains of the subscribers need the relay, also in a shutdown of the system.
+        relay.leave_stop_to_owner();
         let subscribers = Arc::new(Subscribers {
             local,
-            relay: crate::internal::spawn(self.system(), &format!("topic/{name}"), relay),
+            relay,
             groups: self.groups(),
             group,
             waiting_group: format!("{WAITING_PREFIX}{name}"),

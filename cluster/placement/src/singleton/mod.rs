@@ -247,6 +247,14 @@ async fn serve(
             reason = tree.ended() => {
                 tree.0 = None;
                 election.stopped();
+
+                // A shutdown of the system stops the tree ahead of this child, which is no failure.
+                if system.is_closed() {
+                    succession.step_down();
+                    election.resign();
+                    cx.cancelled().await;
+                    return Ok(());
+                }
                 if on_exit == OnExit::Resign {
                     election.resign();
                 }

@@ -43,6 +43,8 @@ pub(super) enum Stop {
     /// The order of `supervisor::run`.
     TreeFirst,
     NodeFirst,
+    /// The order of `System::shutdown`, which stops the newest tree or actor first.
+    System,
 }
 
 struct Member {
@@ -261,8 +263,10 @@ impl Cluster {
             let Some(program) = program else {
                 return agent.leave().await.unwrap();
             };
-            if let Stop::NodeFirst = order {
-                program.node.shutdown().await;
+            match order {
+                Stop::TreeFirst => {}
+                Stop::NodeFirst => program.node.shutdown().await,
+                Stop::System => program.node.system().shutdown().await,
             }
             program.tree.shutdown().await;
             program.node.shutdown().await;

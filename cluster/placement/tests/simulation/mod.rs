@@ -15,6 +15,7 @@
 //! | `scale` | Many names, members and monitors on one node |
 //! | `histories` | Random sequences of operations and faults |
 //! | `holders` | Which nodes are ready and hold work, under broken links, pauses and failing starts |
+//! | `hosts` | Hosts and keepers through shutdowns and deploys, and with many items |
 //! | `rooms` | Items that a keeper places, for those tests |
 //! | `ledger` | Random calls over every route, and the rules for how each of them ends |
 //!
@@ -27,6 +28,7 @@ mod cluster;
 mod directory;
 mod histories;
 mod holders;
+mod hosts;
 mod keyed;
 mod leaves;
 mod ledger;

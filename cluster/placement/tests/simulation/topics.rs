@@ -248,7 +248,7 @@ fn burst_beyond_the_window_reaches_a_healthy_node_that_may_miss() {
 
 #[test]
 fn drain_of_a_subscriber_includes_the_backlog_of_its_node() {
-    for order in [Stop::TreeFirst, Stop::NodeFirst] {
+    for order in [Stop::TreeFirst, Stop::NodeFirst, Stop::System] {
         let mut cluster = start(2);
 
         // The drain must not end with the topic that has no backlog.

@@ -66,10 +66,12 @@ fn rolling_restart_fails_no_ask_and_loses_no_tell() {
         })
         .collect();
 
-    for (machine, order) in [Stop::TreeFirst, Stop::NodeFirst, Stop::TreeFirst]
-        .into_iter()
-        .enumerate()
-    {
+    for (machine, order) in [
+        (0, Stop::TreeFirst),
+        (1, Stop::NodeFirst),
+        (2, Stop::TreeFirst),
+        (1, Stop::System),
+    ] {
         game.cluster.run_for(SECOND);
         let began = game.cluster.now;
         game.cluster.stop(machine, order);

@@ -1,0 +1,74 @@
+//! Hosts and keepers through shutdowns and deploys, and with many items.
+
+use std::future::ready;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use tokio::time::sleep;
+use treewarden_cluster::singleton::SingletonConfig;
+use treewarden_placement::{Kinds, host, singleton, start};
+use treewarden_runtime::{Actor, Context, ExitReason, Failure};
+use treewarden_supervisor::{Child, Supervisor};
+
+use super::cluster::{Cluster, Kind, SECOND};
+use super::program::Job;
+
+/// Counts the cleanups that have finished.
+#[derive(Clone, Default)]
+struct Tidy(Arc<AtomicUsize>);
+
+impl Tidy {
+    fn child(&self, id: &str) -> Child {
+        let tidy = self.clone();
+        Child::actor(id, move |_| ready(Ok(tidy.clone())))
+    }
+}
+
+impl Actor for Tidy {
+    type Msg = Job;
+    type Error = Failure;
+
+    async fn handle(&mut self, _: Job, _: &mut Context<Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
+        sleep(SECOND).await;
+        self.0.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+#[test]
+fn shutdown_of_the_system_stops_hosts_and_singletons_in_order() {
+    for is_singleton in [false, true] {
+        let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+        cluster.start(0, Kind::Plain);
+        let tidy = Tidy::default();
+        let cleanups = tidy.0.clone();
+
+        let reason = cluster.on(0, async move |program| {
+            let node = program.node;
+            let child = if is_singleton {
+                let tree = move |_| Supervisor::one_for_one("one").child(tidy.child("a"));
+                singleton::child("one", node.clone(), SingletonConfig::default(), tree)
+            } else {
+                let kinds = Kinds::new().actor::<Job, ()>("tidy", move |id, ()| tidy.child(id));
+                host("host", node.clone(), kinds)
+            };
+            let strict = Supervisor::one_for_one("strict").intensity(0, SECOND);
+            let tree = strict.child(child).start(node.system()).await.unwrap();
+            if !is_singleton {
+                let me = node.id();
+                let started = start::<Job>(&node, &me, "tidy", "a", &(), SECOND).await;
+                started.unwrap();
+            }
+            sleep(3 * SECOND).await;
+
+            node.system().shutdown().await;
+            tree.wait().await
+        });
+        let outcome = (cleanups.load(Ordering::Relaxed), reason.is_orderly());
+        assert_eq!(outcome, (1, true), "singleton: {is_singleton}, {reason}");
+    }
+}
