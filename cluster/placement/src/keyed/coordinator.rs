@@ -1,6 +1,6 @@
 //! The driver of the [`Planner`]. Each node runs it, and the holder of a singleton sends the orders.
 
-use std::{collections::BTreeMap, future::pending, sync::Arc, time::Duration};
+use std::{collections::{BTreeMap, BTreeSet}, future::pending, sync::Arc, time::Duration};
 
 use tokio::{
     task::JoinSet,
@@ -11,6 +11,7 @@ use treewarden_cluster::{
     groups::{Change, Changes},
     internal::BUCKET_PREFIX,
     membership::{Candidacy, DownReason, MemberInfo, Metadata, NodeId, State},
+    remote::{OpenRefusal, RemoteAskError},
     singleton::{SingletonCommand, SingletonConfig},
 };
 use treewarden_runtime::Failure;
@@ -28,8 +29,10 @@ const ORDER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The state of the active coordinator. Dropping it cancels its orders.
 struct Term {
-    orders: JoinSet<(NodeId, Option<Report>)>,
+    orders: JoinSet<(NodeId, Result<Report, RemoteAskError>)>,
     changes: Changes,
+    /// The members whose last response was that they have no host.
+    without_host: BTreeSet<NodeId>,
 }
 
 pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<(), Failure> {
@@ -47,7 +50,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
     loop {
         events.skip_waiting();
         let now = started.elapsed();
-        planner.observe(now, &standings(&settings));
+        planner.observe(now, &standings(&settings, term.as_ref()));
         if let Some(term) = &mut term {
             for (there, order) in planner.plan(now) {
                 term.orders.spawn(send(settings.clone(), there, order));
@@ -67,9 +70,13 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
             command = election.next() => match command {
                 Some(SingletonCommand::Begin(_)) => {
                     tracing::info!(keyed = &*settings.name, "this node now assigns the keys");
-                    planner.observe(started.elapsed(), &standings(&settings));
+                    planner.observe(started.elapsed(), &standings(&settings, None));
                     planner.begin_term();
-                    term = Some(Term { orders: JoinSet::new(), changes: node.groups().changes() });
+                    term = Some(Term {
+                        orders: JoinSet::new(),
+                        changes: node.groups().changes(),
+                        without_host: BTreeSet::new(),
+                    });
                 }
                 Some(SingletonCommand::Stop) => {
                     term = None;
@@ -101,7 +108,12 @@ async fn next_news(term: Option<&mut Term>, planner: &mut Planner, started: Inst
         tokio::select! {
             biased;
             Some(Ok((there, report))) = term.orders.join_next() => {
-                return planner.reported(started.elapsed(), &there, report);
+                if report == Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) {
+                    term.without_host.insert(there.clone());
+                } else if report.is_ok() {
+                    term.without_host.remove(&there);
+                }
+                return planner.reported(started.elapsed(), &there, report.ok());
             }
             Some(change) = term.changes.next() => {
                 if matches!(change, Change::Name { name, holder: None } if name.starts_with(BUCKET_PREFIX)) {
@@ -113,30 +125,36 @@ async fn next_news(term: Option<&mut Term>, planner: &mut Planner, started: Inst
     }
 }
 
-async fn send(settings: Arc<Settings>, there: NodeId, order: Order) -> (NodeId, Option<Report>) {
+async fn send(settings: Arc<Settings>, there: NodeId, order: Order) -> (NodeId, Result<Report, RemoteAskError>) {
     let host = host_on(&settings.node, &there, &settings.name);
     let asking = host.ask(|reply| Request::Order(order, reply));
     let report = asking.timeout(ORDER_TIMEOUT).await;
     if let Err(error) = &report {
         tracing::debug!(keyed = &*settings.name, %there, %error, "a host did not report its buckets");
     }
-    (there, report.ok())
+    (there, report)
 }
 
-fn standings(settings: &Settings) -> BTreeMap<NodeId, Standing> {
+fn standings(settings: &Settings, term: Option<&Term>) -> BTreeMap<NodeId, Standing> {
     let node: &Node = &settings.node;
-    let of_member = |member: MemberInfo| (member.id.clone(), standing_of(&member, settings));
+    let of_member = |member: MemberInfo| (member.id.clone(), standing_of(&member, settings, term));
     let mut all: BTreeMap<_, _> = node.members().into_iter().map(of_member).collect();
     let mine = standing_by(&node.agent().metadata(), &settings.config);
     all.insert(node.id(), mine);
     all
 }
 
-fn standing_of(member: &MemberInfo, settings: &Settings) -> Standing {
-    // A host withdraws its candidacy only after its actors have stopped.
+fn standing_of(member: &MemberInfo, settings: &Settings, term: Option<&Term>) -> Standing {
     let singleton = Candidacy::hash(&host_singleton(&settings.name, &member.id));
-    let candidacies = Candidacy::all_of(&member.record);
-    let is_host = candidacies.is_some_and(|mut all| all.any(|one| one.singleton == singleton));
+    let is_host = match Candidacy::all_of(&member.record) {
+        // A host withdraws its candidacy only after its actors have stopped.
+        Some(mut all) => all.any(|one| one.singleton == singleton),
+        // The candidacies may not fit beside the metadata, so only the member itself can tell.
+        None => {
+            let has_links = member.record.metadata.stream_addr.is_some();
+            has_links && term.is_none_or(|term| !term.without_host.contains(&member.id))
+        }
+    };
 
     match member.state {
         _ if !is_host => Standing::Stopped,

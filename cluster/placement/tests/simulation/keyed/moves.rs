@@ -309,3 +309,33 @@ fn keys_leave_a_node_without_links_and_return_after_the_repair() {
         assert!(game.locate_all(lost, KEYS).contains(&lost));
     }
 }
+
+#[test]
+fn node_whose_candidacies_do_not_fit_keeps_its_keys() {
+    let mut game = Game::new(3);
+    for machine in 0..2 {
+        game.start(machine);
+        game.cluster.run_for(SECOND);
+    }
+    game.cluster.start(2, Kind::Plain);
+    game.until_balanced(2);
+    let before = game.locate_all(2, 100);
+
+    // The last machine is no host, and must not keep a new coordinator from assigning buckets.
+    for machine in [1, 2] {
+        game.cluster.on(machine, async |program| {
+            let agent = program.node.agent();
+            let zone = agent.change_metadata(|metadata| metadata.zone = "z".repeat(255));
+            zone.await.unwrap();
+            let mut note = "n".repeat(255);
+            while program.node.cordon(&note).await.is_err() {
+                note.pop();
+            }
+        });
+    }
+    game.cluster.run_for(5 * SECOND);
+    assert_eq!(game.locate_all(2, 100), before);
+
+    game.cluster.stop(0, Stop::TreeFirst);
+    assert_eq!(game.locate_all(2, 100), [1; 100]);
+}
