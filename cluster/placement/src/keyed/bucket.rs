@@ -211,6 +211,11 @@ impl<M: RemoteMessage> Bucket<M> {
     }
 }
 
+/// Returns the path above the ingress actors of the keyed set `name`. No other actor is below it.
+pub(super) fn ingress_parent(name: &str) -> String {
+    format!("/$keyed/{name}/buckets")
+}
+
 /// The actor that has the name of a bucket, and passes each call to the actor of its key.
 struct Ingress<M: RemoteMessage>(Arc<Actors<M>>);
 
@@ -222,7 +227,7 @@ impl<M: RemoteMessage> Ingress<M> {
         number: usize,
         actors: Arc<Actors<M>>,
     ) -> Result<ActorRef<KeyedCall<M>>, Failure> {
-        let spec = HostSpec::new(format!("/{}/~{number}", settings.name));
+        let spec = HostSpec::new(format!("{}/{number}", ingress_parent(&settings.name)));
         let factory = move |_| ready(Ok(Some(Self(actors.clone()))));
         let observer = Arc::new(RetireOnExit::default());
         let system = settings.node.system();

@@ -23,7 +23,7 @@ use treewarden_supervisor::TaskContext;
 use super::{
     Settings,
     actors::Spawner,
-    bucket::{Bucket, CHECK_INTERVAL},
+    bucket::{Bucket, CHECK_INTERVAL, ingress_parent},
     protocol::{Order, Report, Request, each, host_singleton, host_target, only},
     reports,
 };
@@ -89,7 +89,7 @@ pub(super) async fn serve<M: RemoteMessage>(
     node.groups().hint_own_key(name, Arc::new(is_own_key));
 
     // The name of a bucket may still be visible at its previous holder.
-    let _name_precedence = node.groups().mark_singleton_tree(&format!("/{name}"));
+    let _name_precedence = node.groups().mark_singleton_tree(&ingress_parent(name));
 
     // The coordinator checks the role. Here, a missing role would be reported as a vacancy.
     let config = SingletonConfig {

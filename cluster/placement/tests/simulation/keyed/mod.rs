@@ -52,6 +52,7 @@ enum Msg {
     /// Is appended to the log of its key.
     Note(u32),
     Locate(Reply<usize>),
+    Myself(Reply<ActorHandle<Msg>>),
     Sleep(Duration),
     /// Answers from a timer.
     Defer(Duration, Reply<usize>),
@@ -161,6 +162,7 @@ impl Actor for Room {
                 }
             }
             Msg::Locate(reply) => reply.send(self.machine),
+            Msg::Myself(reply) => reply.send(cx.myself().into()),
             Msg::Sleep(time) => sleep(time).await,
             Msg::Defer(time, reply) => drop(cx.send_after(time, Msg::Locate(reply))),
             Msg::Relay(other, reply) => {

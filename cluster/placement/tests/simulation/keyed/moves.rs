@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use treewarden_cluster::groups::GroupError;
 use treewarden_cluster::singleton::SingletonConfig;
 use treewarden_runtime::ActionOrder;
 
@@ -338,4 +339,21 @@ fn node_whose_candidacies_do_not_fit_keeps_its_keys() {
 
     game.cluster.stop(0, Stop::TreeFirst);
     assert_eq!(game.locate_all(2, 100), [1; 100]);
+}
+
+#[test]
+fn actor_of_a_key_cannot_take_the_name_of_another_node() {
+    let mut game = Game::with_caller(1);
+    game.cluster.on(1, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal.clone()));
+        program.node.groups().register("ann", &worker).unwrap();
+    });
+    game.cluster.run_for(SECOND);
+
+    let rooms = game.rooms(0);
+    let registered = game.cluster.on(0, async move |program| {
+        let room = rooms.of("a").ask(Msg::Myself).await.unwrap();
+        program.node.groups().register("ann", room.local().unwrap())
+    });
+    assert!(matches!(registered, Err(GroupError::NameTaken { .. })));
 }
