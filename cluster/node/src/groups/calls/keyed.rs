@@ -20,6 +20,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
+use treewarden_base::random::fresh_seed;
 use treewarden_runtime::{
     AskError, Reply,
     routing::{AskTerms, hash_of},
@@ -32,7 +33,7 @@ use super::{
     named::{Named, deadline_of},
 };
 use crate::{
-    groups::{ClusterGroups, ClusterTellError},
+    groups::{ClusterGroups, ClusterRef, ClusterTellError},
     membership::NodeId,
     remote::{CodecError, Payload, RemoteAskError, RemoteMessage, RemoteTellError},
 };
@@ -195,10 +196,11 @@ struct OfKey<M> {
 }
 
 impl<M: RemoteMessage> OfKey<M> {
-    fn call(&self, message: M) -> KeyedCall<M> {
+    fn call(&self, message: Option<M>) -> KeyedCall<M> {
         KeyedCall {
             key: self.key.clone(),
             message,
+            ask: NO_ASK,
             timeout: None,
             replies: Weak::new(),
         }
@@ -237,11 +239,11 @@ impl<M: RemoteMessage> OfKey<M> {
 
     /// Takes the message out of its call, and names the key in place of its bucket.
     fn tell_error(&self, error: ClusterTellError<KeyedCall<M>>) -> ClusterTellError<M> {
-        let unwrap = |call: KeyedCall<M>| call.message;
+        let unwrap = |call: KeyedCall<M>| call.message.expect("a tell has a message");
         match error {
             ClusterTellError::Local(error) => ClusterTellError::Local(error.map(unwrap)),
             ClusterTellError::Remote(RemoteTellError::NoReceiver { message, .. }) => {
-                self.no_receiver(message.message)
+                self.no_receiver(unwrap(message))
             }
             ClusterTellError::Remote(error) => ClusterTellError::Remote(error.map(unwrap)),
         }
@@ -275,7 +277,7 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
                 return Err(ClusterTellError::Remote(RemoteTellError::Full(message)));
             }
 
-            let told = self.bucket.tell(self.call(message)).await;
+            let told = self.bucket.tell(self.call(Some(message))).await;
             told.map_err(|error| self.tell_error(error))
         })
     }
@@ -287,7 +289,7 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
         if self.full_host().is_some() {
             return Err(ClusterTellError::Remote(RemoteTellError::Full(message)));
         }
-        let told = holder.try_tell(self.call(message));
+        let told = holder.try_tell(self.call(Some(message)));
         told.map_err(|error| self.tell_error(error))
     }
 
@@ -303,11 +305,16 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
             }
 
             let timeout = deadline_of(&terms).map(|deadline| deadline - Instant::now());
+            let ask = timeout.map_or_else(|| fresh_seed().max(NO_ASK + 1), |_| NO_ASK);
             let question = Box::new(move |reply| KeyedCall {
                 timeout,
-                ..self.call(question(reply))
+                ask,
+                ..self.call(Some(question(reply)))
             });
+
+            let mut waiting = Waiting { route: self, ask };
             let answer = self.bucket.ask(terms, question).await;
+            waiting.ask = NO_ASK;
             answer.map_err(|error| match error {
                 RemoteAskError::NoReceiver { .. } => RemoteAskError::NoReceiver {
                     target: self.describe(),
@@ -318,21 +325,52 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
     }
 }
 
+/// Notifies the host if an ask without a timeout is dropped. Its reply would otherwise keep the actor
+/// from stopping forever.
+struct Waiting<'a, M: RemoteMessage> {
+    route: &'a OfKey<M>,
+    ask: u64,
+}
+
+impl<M: RemoteMessage> Drop for Waiting<'_, M> {
+    fn drop(&mut self) {
+        if self.ask == NO_ASK {
+            return;
+        }
+        let holder = match self.route.bucket.running_holder() {
+            Some(ClusterRef::Remote(holder)) if !holder.is_connected() => return,
+            Some(holder) => holder,
+            None => return,
+        };
+
+        // The notice takes the way of the ask, so it cannot arrive first. A drop cannot wait for
+        // capacity.
+        let _ = holder.try_tell(KeyedCall {
+            ask: self.ask,
+            ..self.route.call(None)
+        });
+    }
+}
+
 /// Returns the first 64 characters of a key, for a path or an error.
 pub fn shortened(key: &str) -> &str {
     let end = key.char_indices().nth(64);
     end.map_or(key, |(end, _)| &key[..end])
 }
 
-/// A message with its key. On the wire, the timeout in milliseconds, the key's length and the key
-/// precede the message's own encoding. Both numbers are a little-endian `u32`.
+/// A message with its key. On the wire, the timeout in milliseconds (`u32`), the number of the ask
+/// (`u64`), the key's length (`u32`) and the key precede the message's own encoding. The numbers are
+/// little-endian.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct KeyedCall<M> {
     /// The key of the receiver.
     #[serde(skip)]
     pub key: Arc<str>,
-    /// The message for that actor.
-    pub message: M,
+    /// The message for that actor, or `None` in the notice that a caller has dropped its ask.
+    pub message: Option<M>,
+    /// A random number that identifies an ask without a timeout.
+    #[serde(skip)]
+    pub ask: u64,
     /// How long the caller of an ask waits at most.
     #[serde(skip)]
     timeout: Option<Duration>,
@@ -342,15 +380,32 @@ pub struct KeyedCall<M> {
 }
 
 /// Stands for a missing timeout, and for one of more than 49 days.
-const NO_TIMEOUT: u32 = u32::MAX;
+const NO_TIMEOUT: u32 = u32::MAX - 1;
+
+/// Takes the place of the timeout in a call without a message.
+const NO_MESSAGE: u32 = u32::MAX;
+
+/// The number of a tell, and of an ask with a timeout.
+const NO_ASK: u64 = 0;
 
 /// Exists until all replies of one message have been sent or dropped.
 #[derive(Debug, Default)]
 pub struct OpenReplies {
+    /// The number of the ask, if the message has no other reply.
+    ask: OnceLock<u64>,
     deadline: OnceLock<Instant>,
 }
 
 impl OpenReplies {
+    /// Records that the caller of this ask no longer waits, and returns whether this is its reply.
+    pub fn abandon(&self, ask: u64) -> bool {
+        let is_meant = self.ask.get() == Some(&ask);
+        if is_meant {
+            self.deadline.get_or_init(Instant::now);
+        }
+        is_meant
+    }
+
     /// Returns whether a caller may still wait for one of the replies.
     pub fn are_awaited(&self, now: Instant) -> bool {
         self.deadline.get().is_none_or(|deadline| now < *deadline)
@@ -365,39 +420,54 @@ impl<M: RemoteMessage> RemoteMessage for KeyedCall<M> {
     fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
         let millis = self.timeout.map(|time| time.as_micros().div_ceil(1000));
         let millis = millis.and_then(|millis| u32::try_from(millis).ok());
-        out.extend(&millis.unwrap_or(NO_TIMEOUT).to_le_bytes())?;
+        let millis = match self.message {
+            Some(_) => millis.unwrap_or(NO_TIMEOUT).min(NO_TIMEOUT),
+            None => NO_MESSAGE,
+        };
+        out.extend(&millis.to_le_bytes())?;
+        out.extend(&self.ask.to_le_bytes())?;
 
         // A longer key exceeds the limit of every link.
         let length = u32::try_from(self.key.len()).unwrap_or(u32::MAX);
         out.extend(&length.to_le_bytes())?;
         out.extend(self.key.as_bytes())?;
-        self.message.encode(out)
+        match &self.message {
+            Some(message) => message.encode(out),
+            None => Ok(()),
+        }
     }
 
     fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let invalid = || CodecError::Failed("the message does not start with a key".into());
         let (millis, bytes) = bytes.split_first_chunk().ok_or_else(invalid)?;
         let millis = u32::from_le_bytes(*millis);
-        let timeout = (millis != NO_TIMEOUT).then(|| Duration::from_millis(millis.into()));
+        let timeout = (millis < NO_TIMEOUT).then(|| Duration::from_millis(millis.into()));
+        let (ask, bytes) = bytes.split_first_chunk().ok_or_else(invalid)?;
+        let ask = u64::from_le_bytes(*ask);
         let (key, message) = split_key(bytes).ok_or_else(invalid)?;
 
         let replies = Arc::<OpenReplies>::default();
         let (message, count) = wire::count_replies(|| match wire::importer() {
+            _ if millis == NO_MESSAGE => Ok(None),
             Some(importer) => {
                 let replies = replies.clone();
                 let tracking = Arc::new(Tracking { importer, replies });
-                wire::receive(tracking, || M::decode(message))
+                wire::receive(tracking, || M::decode(message)).map(Some)
             }
-            None => M::decode(message),
+            None => M::decode(message).map(Some),
         });
 
         // Further replies belong to other callers, whose timeouts are unknown.
-        if let Some(timeout) = timeout.filter(|_| count == 1) {
-            replies.deadline.get_or_init(|| Instant::now() + timeout);
+        if count == 1 {
+            replies.ask.get_or_init(|| ask);
+            if let Some(timeout) = timeout {
+                replies.deadline.get_or_init(|| Instant::now() + timeout);
+            }
         }
         Ok(Self {
             key: key.into(),
             message: message?,
+            ask,
             timeout,
             replies: Arc::downgrade(&replies),
         })

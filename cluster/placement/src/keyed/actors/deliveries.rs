@@ -66,8 +66,11 @@ impl<M: RemoteMessage> Actors<M> {
         ingress: impl FnOnce() -> ActorRef<KeyedCall<M>>,
     ) {
         let key = call.key;
+        let Some(message) = call.message else {
+            return self.abandon(&key, call.ask);
+        };
         let mut call = Call {
-            message: call.message,
+            message,
             travelling,
             replies: call.replies,
         };
@@ -100,6 +103,22 @@ impl<M: RemoteMessage> Actors<M> {
         // The claim is repeated, because the previous host of the key may have won a conflict.
         if backlog.calls.len().is_multiple_of(BACKLOG_FULL) {
             self.claim_full_name(&key, backlog);
+        }
+    }
+
+    /// Records that the caller of an ask has dropped it.
+    fn abandon(&self, key: &str, ask: u64) {
+        let state = self.state.locked();
+        let entry = state.entries.get(key).into_iter();
+        let delivered = entry.flat_map(|entry| &entry.open_replies);
+        let backlog = state.backlogs.get(key).into_iter();
+        let waiting = backlog.flat_map(|backlog| &backlog.calls);
+
+        let all = delivered.chain(waiting.map(|call| &call.replies));
+        for replies in all.filter_map(Weak::upgrade) {
+            if replies.abandon(ask) {
+                return;
+            }
         }
     }
 

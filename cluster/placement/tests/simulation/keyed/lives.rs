@@ -191,6 +191,29 @@ fn reply_whose_ask_has_timed_out_keeps_no_actor() {
 }
 
 #[test]
+fn reply_whose_ask_was_dropped_keeps_no_actor() {
+    // The caller is on the host, or on another node.
+    for caller in [0, 1] {
+        let mut game = Game::new(2);
+        game.configure = |keyed| keyed.idle_timeout(SECOND);
+        game.cluster.start(1, Kind::Plain);
+        game.start(0);
+        game.until_balanced(1);
+
+        game.on(caller, async |rooms| {
+            let room = rooms.of("a");
+            let awaited = room.ask(|reply| Msg::Defer(5 * SECOND, reply));
+            let dropped = room.ask(|reply| Msg::Defer(600 * SECOND, reply));
+            let dropped = tokio::time::timeout(SECOND, dropped);
+            let (awaited, dropped) = tokio::join!(awaited, dropped);
+            assert_eq!((awaited, dropped.is_err()), (Ok(0), true));
+        });
+        game.cluster.run_for(SECOND);
+        assert_eq!(game.gauge(0, "keyed_actors"), 0, "caller {caller}");
+    }
+}
+
+#[test]
 fn actor_that_asks_its_own_key_gets_an_error() {
     let mut game = Game::alone(|keyed| keyed);
     game.on(0, async |rooms| {
