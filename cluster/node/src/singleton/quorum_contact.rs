@@ -95,6 +95,11 @@ impl QuorumContact {
     pub(super) fn take_contact(&mut self) -> Option<bool> {
         let seen = *self.seen.borrow_and_update();
         let was_lost = std::mem::replace(&mut self.losses, seen.losses) != seen.losses;
+
+        // If the contact is back already, no further change would make the election look again.
+        if was_lost {
+            self.seen.mark_changed();
+        }
         Some(seen.is_kept? && !was_lost)
     }
 

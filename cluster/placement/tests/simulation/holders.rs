@@ -5,8 +5,9 @@
 
 use std::time::Duration;
 
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig};
 use treewarden_runtime::{ExitReason, HealthProblem, MonitorEvent};
 use treewarden_test_support::seeds::for_seeds;
 
@@ -334,6 +335,33 @@ fn holder_stops_after_a_pause_if_only_its_successor_is_silent() {
     service.cluster.pause(0, 2 * SECOND);
     service.cluster.run_for(SECOND / 3);
     assert_eq!(service.cluster.holder(), None);
+}
+
+#[test]
+fn holder_that_loses_contact_again_during_its_stop_starts_again() {
+    let mut cluster = Cluster::new(0, 3, Duration::ZERO);
+    (0..3).for_each(|machine| cluster.start(machine, Kind::Plain));
+    let node = cluster.program(0).node.clone();
+    let pause = cluster.spawn(0, async move {
+        let mut election = node.singleton("work", SingletonConfig::default());
+        election.next().await.unwrap();
+        assert_eq!(election.next().await, Some(SingletonCommand::Stop));
+        sleep(20 * SECOND).await;
+        election.stopped();
+
+        let stopped_at = Instant::now();
+        election.next().await.unwrap();
+        stopped_at.elapsed()
+    });
+
+    for _ in 0..2 {
+        cluster.run_for(5 * SECOND);
+        cluster.partition(&[0]);
+        cluster.run_for(2 * SECOND);
+        cluster.partition(&[]);
+    }
+    let pause = cluster.join(pause);
+    assert!(pause < 3 * SECOND, "{pause:?}");
 }
 
 #[test]
