@@ -115,3 +115,31 @@ async fn failed_reload_applies_its_changes_when_it_is_retried() {
     act(&node, "node", "reload").await;
     assert_eq!(agent.metadata().roles, [long]);
 }
+
+#[cfg(feature = "file")]
+#[tokio::test]
+async fn reload_ends_a_drain_only_if_the_file_has_begun_it() {
+    let folder = temp_dir();
+    let file = folder.path().join("node.toml");
+    let write = |health: u8| {
+        let text = format!(
+            "cluster = 'test'\nnode = 'a'\nplaintext_links_on_loopback = true\n[metadata]\nhealth_percent = {health}"
+        );
+        std::fs::write(&file, text).unwrap();
+    };
+    write(100);
+    let config = NodeConfig::from_file(&file).unwrap().key(crate::key());
+    let node = test_node::start_with("a", config).await;
+    let reload = async |health| {
+        write(health);
+        act(&node, "node", "reload").await;
+        node.agent().metadata().health_percent
+    };
+    assert_eq!(reload(0).await, 0);
+    assert_eq!(reload(100).await, 100);
+
+    let agent = node.agent();
+    let drained = agent.change_metadata(|metadata| metadata.health_percent = 0);
+    drained.await.unwrap();
+    assert_eq!(reload(50).await, 0);
+}

@@ -111,3 +111,12 @@ async fn a_policy_that_needs_a_lease_is_kept_and_without_one_no_node_starts() {
     let text = format!("{:?}", with.into_membership_alone().unwrap().policy);
     assert!(text.contains("3600s"), "{text}");
 }
+
+#[tokio::test]
+async fn lease_outlasts_the_wait_of_a_patient_policy() {
+    let config = config("a")
+        .policy(LeaseMajority::new(Duration::from_secs(60)))
+        .partition_by_lease(Server::new());
+    let text = format!("{:?}", config.into_membership_alone().unwrap().lease);
+    assert!(text.contains("ttl: 480s"), "{text}");
+}

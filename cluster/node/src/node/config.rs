@@ -2,7 +2,7 @@
 
 use std::{fmt, io, net::SocketAddr, sync::Arc};
 
-use treewarden_base::lease;
+use treewarden_base::{duration::capped, lease};
 
 use super::ConsensusSettings;
 use super::admission::{Admission, Admitting};
@@ -202,7 +202,7 @@ impl NodeConfig {
     ///
     /// All nodes must use the same lease provider, and its server must expire leases itself, which
     /// rules out Kubernetes and ZooKeeper. The lease is named `partition/CLUSTER`. Its TTL is eight
-    /// times the period for which the view must be stable, which is 40 seconds on a LAN. That is
+    /// times the period for which the view must be stable, and at least 40 seconds on a LAN. That is
     /// long enough for all sides to detect the partition. If the side with the lease dies within
     /// that time, no side survives. For another name or TTL, pass a [`SideLease`] to
     /// [`lease`](Self::lease).
@@ -460,7 +460,11 @@ impl NodeConfig {
 
             // The lease must outlast the decisions of the other sides, which may detect the
             // partition later.
-            let lease = SideLease::new(lease, name, stable_after * SIDE_LEASE_FACTOR);
+            let policy = self.policy.as_ref();
+            let of_policy = policy.and_then(|policy| policy.requests_lease_after());
+            let window = stable_after.max(of_policy.unwrap_or_default());
+            let ttl = capped(window.saturating_mul(SIDE_LEASE_FACTOR));
+            let lease = SideLease::new(lease, name, ttl);
             self.lease = Some(Arc::new(lease));
         }
 

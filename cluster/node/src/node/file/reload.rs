@@ -115,7 +115,8 @@ fn change(metadata: &mut Metadata, before: &Metadata, after: Metadata) {
     if before.roles != after.roles {
         metadata.roles = after.roles;
     }
-    if before.health_percent != after.health_percent && !metadata.is_draining() {
+    let is_drained_by_program = metadata.is_draining() && !before.is_draining();
+    if before.health_percent != after.health_percent && !is_drained_by_program {
         metadata.health_percent = after.health_percent;
     }
     for name in before.values.keys() {
