@@ -421,10 +421,14 @@ impl Books {
         if metadata.is_cordoned() {
             return Err(Refusal::Cordoned);
         }
-        if let Some(children_max) = self.kinds.most()
-            && self.children.has_at_least(children_max)
-        {
-            return Err(Refusal::TooMany { children_max });
+        if let Some(children_max) = self.kinds.most() {
+            // The table may still have children that have exited. The count fails only if the tree
+            // is shutting down.
+            let counts = self.tree.count_children().await;
+            let counts = counts.map_err(|_| Refusal::Draining)?;
+            if counts.workers + counts.supervisors >= children_max {
+                return Err(Refusal::TooMany { children_max });
+            }
         }
 
         let kind = self.kinds.get(&start.kind).ok_or(Refusal::UnknownKind)?;

@@ -44,14 +44,6 @@ impl PlacedChildren {
         items.map(|(_, child)| child).collect()
     }
 
-    /// Returns whether at least `count` children have not exited.
-    pub(super) fn has_at_least(&mut self, count: usize) -> bool {
-        if self.by_id.len() >= count {
-            self.sweep();
-        }
-        self.by_id.len() >= count
-    }
-
     fn sweep(&mut self) {
         self.by_id.retain(|_, child| !(child.actor.is_gone)());
         self.swept_to = self.by_id.len();
@@ -106,7 +98,8 @@ mod tests {
 
             assert!(checks.load(Ordering::Relaxed) <= 3 * count);
             assert!(children.by_id.len() <= 2 * (count / 10) + 2);
-            assert!(children.has_at_least(count / 10) && !children.has_at_least(count / 10 + 1));
+            let running = (0..count).filter(|number| children.get(&number.to_string()).is_some());
+            assert_eq!(running.count(), count / 10);
         }
     }
 }

@@ -6,10 +6,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::time::sleep;
+use treewarden_cluster::ActorHandle;
 use treewarden_cluster::singleton::SingletonConfig;
-use treewarden_placement::{Kinds, host, singleton, start};
+use treewarden_placement::{Kinds, Refusal, StartError, host, singleton, start};
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
-use treewarden_supervisor::{Child, Supervisor};
+use treewarden_supervisor::{Child, Restart, Supervisor};
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::Job;
@@ -71,4 +72,28 @@ fn shutdown_of_the_system_stops_hosts_and_singletons_in_order() {
         let outcome = (cleanups.load(Ordering::Relaxed), reason.is_orderly());
         assert_eq!(outcome, (1, true), "singleton: {is_singleton}, {reason}");
     }
+}
+
+#[test]
+fn child_that_has_exited_does_not_count_against_the_limit() {
+    let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.on(0, async |program| {
+        let make = |id: &str, ()| Tidy::default().child(id).restart(Restart::Transient);
+        let kinds = Kinds::new().actor::<Job, ()>("tidy", make).children_max(1);
+        let node = program.node;
+        let host = host("host", node.clone(), kinds);
+        program.tree.start_child(host).await.unwrap();
+
+        let me = node.id();
+        start::<Job>(&node, &me, "tidy", "a", &(), SECOND).await.unwrap();
+        let refused = start::<Job>(&node, &me, "tidy", "b", &(), SECOND).await;
+        let too_many = Refusal::TooMany { children_max: 1 };
+        assert_eq!(refused.err(), Some(StartError::Refused(too_many)));
+
+        let first = ActorHandle::from(node.groups().members::<Job>("tidy").remove(0));
+        first.local().unwrap().stop();
+        first.local().unwrap().closed().await;
+        start::<Job>(&node, &me, "tidy", "b", &(), SECOND).await.unwrap();
+    });
 }
