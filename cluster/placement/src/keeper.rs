@@ -1,14 +1,14 @@
 //! The placement controller. One member decides where items run, and asks the hosts to start and
 //! stop them.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{collections::{BTreeMap, BTreeSet}, sync::Arc, time::Duration};
 
 use serde::Serialize;
 use tokio::{task::JoinSet, time::Instant};
 use treewarden_base::lease::Lease;
 use treewarden_cluster::{
     Node,
-    groups::{Change, Changes, ClusterGroups, TOPIC_BYTES_MAX},
+    groups::{ClusterGroups, TOPIC_BYTES_MAX},
     singleton::{SingletonCommand, SingletonConfig, SingletonOptions},
 };
 use treewarden_runtime::Failure;
@@ -18,7 +18,8 @@ use super::{
     arguments::Arguments,
     host::{HOSTS, Start},
     order::{order_until_known, stop_in_term},
-    plan::{Assignment, Command, Pace, Planner, Site, Standing, Wanted},
+    plan::{Command, Pace, Planner, Site, Standing, Wanted},
+    replicas::Replicas,
     terms::{ORDER_TIME_MAX, coordinator_term},
 };
 
@@ -206,7 +207,7 @@ async fn serve(
 /// Runs the controller for one term, until the node stops.
 ///
 /// `term` is the name of the controller and its epoch.
-async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String, u64)) {
+async fn keep(node: &Arc<Node>, pace: &Pace, items: &[Item], term: &(String, u64)) {
     tracing::info!(
         keeper = term.0,
         epoch = term.1,
@@ -221,28 +222,31 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
     let began = Instant::now();
     let groups = node.groups();
 
-    // Changes and events only trigger the next pass, which reads the groups again.
-    let mut changes = groups.changes();
-    let names = items.iter().map(|item| item.name.as_str());
-    let watched: BTreeSet<&str> = names.chain([HOSTS]).collect();
+    let by_name: BTreeMap<_, _> = items.iter().map(|item| (&*item.name, item)).collect();
+    let names = items.iter().map(|item| item.name.clone());
+    let mut replicas = Replicas::new(groups.clone(), names.collect());
     let mut events = node.events();
     let mut orders: JoinSet<(Command, bool)> = JoinSet::new();
 
     loop {
-        // The pass covers everything that has happened until now, so a burst costs only one.
-        while changes.try_next().is_some() {}
+        // The pass covers everything that has happened until now, so a burst costs only one. The
+        // sites are read first, so that the replicas of a new site are known.
+        let sites = sites(&groups);
+        for item in replicas.refresh() {
+            planner.note_change(&item);
+        }
         while let Some(Ok((command, succeeded))) = orders.try_join_next() {
             planner.ended(began.elapsed(), &command, succeeded);
         }
 
-        let commands = planner.observe(began.elapsed(), &sites(&groups), &placed(&groups, items));
+        let commands = planner.observe_changes(began.elapsed(), &sites, replicas.placed());
         for command in commands {
             let node = node.clone();
-            let items = items.clone();
+            let item = by_name[command.item()].clone();
             let within = pace.started_within;
             let term = term.clone();
             orders.spawn(async move {
-                let succeeded = carry_out(&node, &items, term, within, &command).await;
+                let succeeded = carry_out(&node, &item, term, within, &command).await;
                 (command, succeeded)
             });
         }
@@ -251,7 +255,7 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
         let due = planner.poll_timeout().unwrap_or(Duration::MAX);
         let pause = due.saturating_sub(began.elapsed()).min(LOOK_AT_LEAST);
         tokio::select! {
-            change = next_change_of(&watched, &mut changes) => if change.is_none() {
+            change = replicas.changed() => if change.is_none() {
                 return;
             },
             event = events.next() => if event.is_none() {
@@ -261,20 +265,6 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &Arc<[Item]>, term: &(String
                 planner.ended(began.elapsed(), &command, succeeded);
             }
             () = tokio::time::sleep(pause) => {}
-        }
-    }
-}
-
-/// Waits for a change of one of these groups. Returns `None` when the node has stopped.
-async fn next_change_of(groups: &BTreeSet<&str>, changes: &mut Changes) -> Option<()> {
-    loop {
-        let is_relevant = match changes.next().await? {
-            Change::Joined { group, .. } | Change::Left { group, .. } => groups.contains(&*group),
-            Change::Name { .. } | Change::NameLost { .. } => false,
-            _ => true,
-        };
-        if is_relevant {
-            return Some(());
         }
     }
 }
@@ -296,15 +286,6 @@ fn sites(groups: &ClusterGroups) -> Vec<Site> {
         .collect()
 }
 
-fn placed(groups: &ClusterGroups, items: &[Item]) -> BTreeSet<Assignment> {
-    let of_item = |item: &Item| {
-        let name = item.name.clone();
-        let members = groups.addresses(&item.name).into_iter();
-        members.map(move |member| (name.clone(), member.address.node))
-    };
-    items.iter().flat_map(of_item).collect()
-}
-
 /// Sends a command of the planner to its host, and returns whether it certainly succeeded. After
 /// `false`, the command may still have taken effect.
 ///
@@ -313,20 +294,15 @@ fn placed(groups: &ClusterGroups, items: &[Item]) -> BTreeSet<Assignment> {
 /// replica is still surplus.
 async fn carry_out(
     node: &Node,
-    items: &[Item],
+    item: &Item,
     term: (String, u64),
     started_within: Duration,
     command: &Command,
 ) -> bool {
     match command {
-        Command::Start { item, node: there } => {
-            // The planner was created from these items, so the item is always found.
-            let Some(item) = items.iter().find(|other| other.name == *item) else {
-                return false;
-            };
-
+        Command::Start { node: there, .. } => {
             // With the name as the ID, the host recognizes a repeated start, and a stop finds the
-            // child. With the name as the group, `placed` finds the replica.
+            // child. With the name as the group, `Replicas` finds the replica.
             let start = Start {
                 kind: item.kind.clone(),
                 id: item.name.clone(),

@@ -60,6 +60,7 @@ mod placed;
 mod plan;
 #[cfg(test)]
 mod plan_tests;
+mod replicas;
 pub mod singleton;
 mod succession;
 mod terms;

@@ -8,8 +8,9 @@
 //! to the site with the highest hash for the item (rendezvous hashing, Thaler and Ravishankar,
 //! 1998), so that every controller makes the same decision.
 //!
-//! The driver calls [`Planner::observe`] after each change and at [`Planner::poll_timeout`]. It
-//! calls [`Planner::ended`] with the outcome of each command.
+//! The driver reports the items whose placements have changed with [`Planner::note_change`], and the
+//! outcome of each command with [`Planner::ended`]. It calls [`Planner::observe_changes`] after that,
+//! and at [`Planner::poll_timeout`].
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -71,6 +72,11 @@ pub enum Command {
 }
 
 impl Command {
+    pub(crate) fn item(&self) -> &str {
+        let (Self::Start { item, .. } | Self::Stop { item, .. }) = self;
+        item
+    }
+
     fn place(&self) -> Assignment {
         let (Self::Start { item, node } | Self::Stop { item, node }) = self;
         (item.clone(), node.clone())
@@ -117,6 +123,16 @@ impl Default for Pace {
 #[derive(Debug)]
 pub struct Planner {
     items: Vec<Wanted>,
+    /// The index of each item, by its name.
+    indices: BTreeMap<String, usize>,
+    /// The sites of the last observation.
+    sites: Vec<Site>,
+    /// The items whose decision may differ from their last one.
+    changed: BTreeSet<usize>,
+    /// The items whose last decision may have been cut short by [`Pace::starts_max`].
+    held_back: BTreeSet<usize>,
+    #[cfg(test)]
+    pub(crate) decisions: usize,
     pace: Pace,
     began: Option<Duration>,
     /// The time of the last observation, which has handled all deadlines up to then.
@@ -132,8 +148,15 @@ impl Planner {
     /// Creates a planner, which learns the current placements from its first observation.
     #[must_use]
     pub fn new(items: Vec<Wanted>, pace: Pace) -> Self {
+        let names = items.iter().map(|item| item.name.clone());
         Self {
+            indices: names.zip(0..).collect(),
             items,
+            sites: Vec::new(),
+            changed: BTreeSet::new(),
+            held_back: BTreeSet::new(),
+            #[cfg(test)]
+            decisions: 0,
             pace,
             began: None,
             observed: None,
@@ -143,9 +166,15 @@ impl Planner {
         }
     }
 
+    /// Records that the placements of an item may have changed.
+    pub(crate) fn note_change(&mut self, item: &str) {
+        self.changed.extend(self.indices.get(item));
+    }
+
     /// Records the outcome of a command. A successful command counts as done from now on, even
     /// before its effect is visible.
     pub fn ended(&mut self, now: Duration, command: &Command, succeeded: bool) {
+        self.note_change(command.item());
         let place = command.place();
         let until = now.saturating_add(self.pace.visible_within);
         match (command, succeeded) {
@@ -196,21 +225,25 @@ impl Planner {
         sites: &[Site],
         placed: &BTreeSet<Assignment>,
     ) -> Vec<Command> {
-        let began = *self.began.get_or_insert(now);
-        self.observed = Some(now);
+        self.changed.extend(0..self.items.len());
+        self.observe_changes(now, sites, placed)
+    }
 
-        // A command is pending until its result is visible, its time is over, or its node is gone.
-        let is_site = |node: &NodeId| sites.iter().any(|site| site.node == *node);
-        let lives = |place: &Assignment, until: &Duration| *until > now && is_site(&place.1);
-        self.starting
-            .retain(|place, until| lives(place, until) && !placed.contains(place));
-        self.stopping
-            .retain(|place, until| lives(place, until) && placed.contains(place));
-        self.failed.retain(|place, (_, at)| {
-            // Keep a failure long after its backoff, so that the next one counts as consecutive.
-            let forgotten_at = at.saturating_add(self.pace.retry_after.saturating_mul(64));
-            is_site(&place.1) && forgotten_at > now
-        });
+    /// Like [`observe`](Self::observe), if the placements have changed only for the
+    /// [noted](Self::note_change) items. It visits the other items only after a change of the sites.
+    pub(crate) fn observe_changes(
+        &mut self,
+        now: Duration,
+        sites: &[Site],
+        placed: &BTreeSet<Assignment>,
+    ) -> Vec<Command> {
+        let began = *self.began.get_or_insert(now);
+        if self.sites != sites {
+            self.sites = sites.to_vec();
+            self.changed.extend(0..self.items.len());
+        }
+        self.handle_deadlines(now, sites, placed);
+        self.observed = Some(now);
 
         // A new controller may not see all replicas yet, and would start duplicates.
         if now < began.saturating_add(self.pace.settling) {
@@ -218,12 +251,61 @@ impl Planner {
         }
 
         let mut commands = Vec::new();
-        for item in self.items.clone() {
-            self.decide(now, &item, sites, placed, &mut commands);
+        for index in std::mem::take(&mut self.changed) {
+            commands.extend(self.plan(now, index, sites, placed));
+        }
+        while self.starting.len() < self.pace.starts_max
+            && let Some(index) = self.held_back.pop_first()
+        {
+            commands.extend(self.plan(now, index, sites, placed));
+        }
+        commands
+    }
+
+    /// Forgets the commands that are no longer pending, and old failures. Notes the items whose
+    /// command or backoff has ended.
+    fn handle_deadlines(&mut self, now: Duration, sites: &[Site], placed: &BTreeSet<Assignment>) {
+        let is_site = |node: &NodeId| sites.iter().any(|site| site.node == *node);
+        let mut note = |(item, _): &Assignment| self.changed.extend(self.indices.get(item));
+
+        // A command is pending until its result is visible, its time is over, or its node is gone.
+        for (pending, will_run) in [(&mut self.starting, true), (&mut self.stopping, false)] {
+            pending.retain(|place, until| {
+                let is_pending = *until > now && is_site(&place.1) && placed.contains(place) != will_run;
+                if !is_pending {
+                    note(place);
+                }
+                is_pending
+            });
         }
 
-        // The commands count as pending from here on, so that the next call does not repeat them. A
-        // start also gets the time that the host may take for it.
+        self.failed.retain(|place, (_, at)| {
+            if *at <= now && self.observed.is_none_or(|observed| observed < *at) {
+                note(place);
+            }
+
+            // Keep a failure long after its backoff, so that the next one counts as consecutive.
+            let forgotten_at = at.saturating_add(self.pace.retry_after.saturating_mul(64));
+            is_site(&place.1) && forgotten_at > now
+        });
+    }
+
+    /// Returns the next commands for one item, and records them as pending.
+    fn plan(
+        &mut self,
+        now: Duration,
+        index: usize,
+        sites: &[Site],
+        placed: &BTreeSet<Assignment>,
+    ) -> Vec<Command> {
+        #[cfg(test)]
+        {
+            self.decisions += 1;
+        }
+        let mut commands = Vec::new();
+        self.decide(now, &self.items[index], sites, placed, &mut commands);
+
+        // A start also gets the time that the host may take for it.
         let stop_visible_by = now.saturating_add(self.pace.visible_within);
         let start_visible_by = stop_visible_by.saturating_add(self.pace.started_within);
         for command in &commands {
@@ -232,11 +314,16 @@ impl Planner {
                 Command::Stop { .. } => self.stopping.insert(command.place(), stop_visible_by),
             };
         }
+
+        if self.starting.len() < self.pace.starts_max {
+            self.held_back.remove(&index);
+        } else {
+            self.held_back.insert(index);
+        }
         commands
     }
 
-    /// Appends the next commands for one item. `commands` already has those of the earlier items,
-    /// whose starts count against [`Pace::starts_max`].
+    /// Appends the next commands for one item.
     fn decide(
         &self,
         now: Duration,
@@ -278,10 +365,6 @@ impl Planner {
             .filter(|site| !placed.contains(&at(site)) && !holds(site) && may_try(site))
             .collect();
         let mut starts_under_way = self.starting.len();
-        starts_under_way += commands
-            .iter()
-            .filter(|command| matches!(command, Command::Start { .. }))
-            .count();
         // This returns `false`, and adds no command, at the limit of concurrent starts.
         let mut start = |site: &Site, commands: &mut Vec<Command>| {
             let is_allowed = starts_under_way < self.pace.starts_max;

@@ -309,9 +309,12 @@ impl World {
             self.planner.ended(self.now, &command, succeeds);
         }
         if self.rng.chance(0.5) {
+            for (item, _) in self.seen.symmetric_difference(&self.runs) {
+                self.planner.note_change(item);
+            }
             self.seen = self.runs.clone();
         }
-        for command in self.planner.observe(self.now, &self.sites, &self.seen) {
+        for command in self.planner.observe_changes(self.now, &self.sites, &self.seen) {
             self.commands += 1;
             let at = self.now + self.rng.duration_below(SECOND);
             self.under_way.push((at, command));
@@ -467,4 +470,29 @@ fn surplus_replica_on_the_node_that_has_rejoined_is_stopped() {
             [stop]
         );
     }
+}
+
+#[test]
+fn each_item_costs_a_constant_number_of_decisions() {
+    let count = 2000;
+    let wanted = (0..count).map(|number| Wanted {
+        name: format!("x{number}"),
+        replicas: 1,
+    });
+    let mut planner = Planner::new(wanted.collect(), pace());
+    let sites = [site("a1"), site("b1")];
+
+    let mut placed = BTreeSet::new();
+    while placed.len() < count {
+        let commands = planner.observe_changes(Duration::ZERO, &sites, &placed);
+        assert_eq!(commands.len(), pace().starts_max);
+        for command in commands {
+            planner.ended(Duration::ZERO, &command, true);
+            let Command::Start { item, node } = command else {
+                panic!("{command:?}");
+            };
+            placed.insert((item, node));
+        }
+    }
+    assert!(planner.decisions <= 4 * count, "{}", planner.decisions);
 }

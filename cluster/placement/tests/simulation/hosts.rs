@@ -14,6 +14,7 @@ use treewarden_supervisor::{Child, Restart, Supervisor};
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::Job;
+use super::rooms::Rooms;
 
 /// Counts the cleanups that have finished.
 #[derive(Clone, Default)]
@@ -96,4 +97,18 @@ fn child_that_has_exited_does_not_count_against_the_limit() {
         first.local().unwrap().closed().await;
         start::<Job>(&node, &me, "tidy", "b", &(), SECOND).await.unwrap();
     });
+}
+
+#[test]
+fn keeper_places_many_items() {
+    let count = treewarden_test_support::soak(1000, 20_000);
+    let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+    let rooms = Rooms::default();
+    for machine in 0..2 {
+        cluster.start(machine, Kind::Plain);
+        rooms.add_with_count(&mut cluster, machine, count);
+    }
+    cluster.run_until("all items run", |_| rooms.count() >= count);
+    cluster.run_for(2 * SECOND);
+    assert_eq!(rooms.count(), count);
 }

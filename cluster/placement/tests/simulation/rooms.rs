@@ -46,6 +46,11 @@ impl Drop for Room {
 impl Rooms {
     /// Adds a host and a keeper to a machine.
     pub(super) fn add_to(&self, cluster: &mut Cluster, machine: usize) {
+        self.add_with_count(cluster, machine, ROOMS);
+    }
+
+    /// Like [`add_to`](Self::add_to), with this number of items.
+    pub(super) fn add_with_count(&self, cluster: &mut Cluster, machine: usize, count: usize) {
         let rooms = self.clone();
         let groups = cluster.program(machine).node.groups();
         let kinds = Kinds::new().actor::<Job, ()>("room", move |name, ()| {
@@ -60,7 +65,7 @@ impl Rooms {
         });
 
         let item = |number| Item::new(format!("room/{number}"), "room", &()).unwrap();
-        let items = (0..ROOMS).map(item).collect();
+        let items = (0..count).map(item).collect();
         cluster.on(machine, async move |program| {
             let config = KeeperConfig::new(2 * SECOND);
             let keeper = keeper("keeper", program.node.clone(), config, items);
@@ -77,6 +82,10 @@ impl Rooms {
             replica,
             rooms: self.clone(),
         }
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.0.locked().len()
     }
 
     pub(super) fn count_on(&self, machine: usize) -> usize {
