@@ -2,6 +2,7 @@
 //! request of other nodes.
 
 use std::{
+    collections::BTreeSet,
     convert::Infallible,
     pin::pin,
     sync::{Arc, Weak},
@@ -56,6 +57,13 @@ pub(super) enum Order {
     StartWith {
         start: Start,
         reply: Reply<Result<Address, Refusal>>,
+    },
+    /// Stops the children of a controller that are not among its items. Hosts of earlier versions
+    /// cannot decode this.
+    KeepOnly {
+        items: BTreeSet<String>,
+        term: (String, u64),
+        reply: Reply<Result<(), Refusal>>,
     },
 }
 
@@ -321,6 +329,15 @@ impl Actor for HostActor {
                         Err(busy) => Err(busy),
                     });
                 }
+                Order::KeepOnly { items, term, reply } => {
+                    let mut books = books.lock().await;
+                    if !has_expired() && books.admits(Some(term.clone())) {
+                        books.keep_only(&term.0, &items).await;
+                        reply.send(Ok(()));
+                    } else {
+                        reply.send(Err(Refusal::Outdated));
+                    }
+                }
             }
         }));
         Ok(())
@@ -397,7 +414,7 @@ impl Books {
         let Some(node) = self.node.upgrade() else {
             return Err(Refusal::Draining);
         };
-        let is_item = start.term.is_some();
+        let controller = start.term.as_ref().map(|(name, _)| name.clone());
         if !self.admits(start.term) {
             return Err(Refusal::Outdated);
         }
@@ -415,7 +432,7 @@ impl Books {
             return Err(Refusal::Failed { reason });
         }
         let metadata = node.agent().metadata();
-        if metadata.is_draining() || (is_item && is_lost(&node)) {
+        if metadata.is_draining() || (controller.is_some() && is_lost(&node)) {
             return Err(Refusal::Draining);
         }
         if metadata.is_cordoned() {
@@ -453,7 +470,7 @@ impl Books {
                     Placed {
                         key,
                         actor,
-                        is_item,
+                        controller,
                     },
                 );
                 Ok(address)
@@ -471,14 +488,30 @@ impl Books {
     }
 
     async fn stop_items(&mut self) {
-        let items = self.children.remove_items();
+        let items = self.children.remove_items(|_, _| true);
         if !items.is_empty() {
             tracing::warn!(
                 items = items.len(),
                 "this node is down or cut off, so it stops the items that a controller has placed on it"
             );
         }
+        self.terminate(items).await;
+    }
 
+    async fn keep_only(&mut self, controller: &str, items: &BTreeSet<String>) {
+        let is_removed = |started_by: &str, id: &str| started_by == controller && !items.contains(id);
+        let removed = self.children.remove_items(is_removed);
+        if !removed.is_empty() {
+            tracing::info!(
+                controller,
+                items = removed.len(),
+                "this node stops the items that their controller no longer has"
+            );
+        }
+        self.terminate(removed).await;
+    }
+
+    async fn terminate(&mut self, items: Vec<Placed>) {
         // An error means that the child has already exited.
         let stops = items.iter().map(|item| self.tree.terminate_child(item.key));
         join_all(stops).await;

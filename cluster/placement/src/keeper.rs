@@ -5,10 +5,11 @@ use std::{collections::{BTreeMap, BTreeSet}, sync::Arc, time::Duration};
 
 use serde::Serialize;
 use tokio::{task::JoinSet, time::Instant};
-use treewarden_base::lease::Lease;
+use treewarden_base::{lease::Lease, task::reporting};
 use treewarden_cluster::{
     Node,
     groups::{ClusterGroups, TOPIC_BYTES_MAX},
+    membership::NodeId,
     singleton::{SingletonCommand, SingletonConfig, SingletonOptions},
 };
 use treewarden_runtime::Failure;
@@ -17,7 +18,7 @@ use treewarden_supervisor::{Child, TaskContext};
 use super::{
     arguments::Arguments,
     host::{HOSTS, Start},
-    order::{order_until_known, stop_in_term},
+    order::{keep_only, order_until_known, stop_in_term},
     plan::{Command, Pace, Planner, Site, Standing, Wanted},
     replicas::Replicas,
     terms::{ORDER_TIME_MAX, coordinator_term},
@@ -128,7 +129,7 @@ impl From<KeeperConfig> for KeeperOptions {
 ///
 /// Every node runs this child with the same items, and one of them is active at a time. The
 /// placements are recorded only in the cluster's groups, where the next controller finds them.
-/// Children that were started manually or by another controller are not touched.
+/// Children that were started manually or by a controller with another name are not touched.
 pub fn keeper(
     name: impl Into<Arc<str>>,
     node: Arc<Node>,
@@ -224,7 +225,9 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &[Item], term: &(String, u64
 
     let by_name: BTreeMap<_, _> = items.iter().map(|item| (&*item.name, item)).collect();
     let names = items.iter().map(|item| item.name.clone());
-    let mut replicas = Replicas::new(groups.clone(), names.collect());
+    let names: Arc<BTreeSet<_>> = Arc::new(names.collect());
+    let mut replicas = Replicas::new(groups.clone(), BTreeSet::clone(&names));
+    let mut cleanups: BTreeMap<NodeId, JoinSet<()>> = BTreeMap::new();
     let mut events = node.events();
     let mut orders: JoinSet<(Command, bool)> = JoinSet::new();
 
@@ -237,6 +240,13 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &[Item], term: &(String, u64
         }
         while let Some(Ok((command, succeeded))) = orders.try_join_next() {
             planner.ended(began.elapsed(), &command, succeeded);
+        }
+
+        // An earlier controller may have had further items, whose groups this one does not know.
+        cleanups.retain(|there, _| sites.iter().any(|site| site.node == *there));
+        for site in &sites {
+            let start = || clean_up(node, &site.node, &names, term, pace.settling);
+            cleanups.entry(site.node.clone()).or_insert_with(start);
         }
 
         let commands = planner.observe_changes(began.elapsed(), &sites, replicas.placed());
@@ -267,6 +277,28 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &[Item], term: &(String, u64
             () = tokio::time::sleep(pause) => {}
         }
     }
+}
+
+/// Starts a task that stops the removed items on one host after `delay`. Dropping the result cancels
+/// it.
+fn clean_up(
+    node: &Arc<Node>,
+    there: &NodeId,
+    items: &Arc<BTreeSet<String>>,
+    term: &(String, u64),
+    delay: Duration,
+) -> JoinSet<()> {
+    let node = node.clone();
+    let there = there.clone();
+    let items = items.clone();
+    let term = term.clone();
+
+    let mut task = JoinSet::new();
+    task.spawn(reporting(async move {
+        tokio::time::sleep(delay).await;
+        keep_only(&node, &there, &items, &term, ORDER_TIME_MAX).await;
+    }));
+    task
 }
 
 /// Returns the nodes that have a host.

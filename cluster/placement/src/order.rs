@@ -1,6 +1,6 @@
 //! Starting and stopping children on another node.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
@@ -182,6 +182,33 @@ pub(super) async fn stop_in_term(
         // A host of an earlier version does not know `StopInTerm`.
         Err(RemoteAskError::Undecodable) => stop(node, there, id, limit).await.map(Ok),
         answer => answer,
+    }
+}
+
+/// Makes a host stop the children of a controller that are not among `items`. Repeats the request
+/// until the host has confirmed it, or can never execute it.
+pub(super) async fn keep_only(
+    node: &Node,
+    there: &NodeId,
+    items: &BTreeSet<String>,
+    term: &(String, u64),
+    limit: Duration,
+) {
+    let host = host_of(node, there);
+    loop {
+        let order = |reply| Order::KeepOnly {
+            items: items.clone(),
+            term: term.clone(),
+            reply,
+        };
+        match host.ask(order).timeout(limit).await {
+            // A host of an earlier version does not know `KeepOnly`.
+            Ok(Ok(())) | Err(RemoteAskError::Undecodable) => return,
+            Err(error @ RemoteAskError::TooLarge { .. }) => {
+                return tracing::warn!(%there, %error, "failed to send the names of the items to a host; removed items keep running there");
+            }
+            Ok(Err(_)) | Err(_) => sleep(limit).await,
+        }
     }
 }
 

@@ -8,8 +8,8 @@ use super::kinds::Entered;
 pub(super) struct Placed {
     pub(super) key: ChildKey,
     pub(super) actor: Entered,
-    /// Whether a controller started it, and places it again when this node is lost.
-    pub(super) is_item: bool,
+    /// The controller that started it, and places it again when this node is lost.
+    pub(super) controller: Option<String>,
 }
 
 /// The children by ID. A child can exit at any time, and stays in the table until the next sweep.
@@ -38,9 +38,13 @@ impl PlacedChildren {
         self.by_id.remove(id)
     }
 
-    /// Removes the children that controllers have started.
-    pub(super) fn remove_items(&mut self) -> Vec<Placed> {
-        let items = self.by_id.extract_if(|_, child| child.is_item);
+    /// Removes the children that controllers have started, if `is_meant` returns `true` for the
+    /// controller and the ID.
+    pub(super) fn remove_items(&mut self, is_meant: impl Fn(&str, &str) -> bool) -> Vec<Placed> {
+        let items = self.by_id.extract_if(|id, child| {
+            let controller = child.controller.as_ref();
+            controller.is_some_and(|controller| is_meant(controller, id))
+        });
         items.map(|(_, child)| child).collect()
     }
 
@@ -91,7 +95,7 @@ mod tests {
                     Placed {
                         key,
                         actor,
-                        is_item: false,
+                        controller: None,
                     },
                 );
             }

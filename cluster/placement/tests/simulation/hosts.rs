@@ -12,7 +12,7 @@ use treewarden_placement::{Kinds, Refusal, StartError, host, singleton, start};
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 use treewarden_supervisor::{Child, Restart, Supervisor};
 
-use super::cluster::{Cluster, Kind, SECOND};
+use super::cluster::{Cluster, Kind, SECOND, Stop};
 use super::program::Job;
 use super::rooms::Rooms;
 
@@ -111,4 +111,34 @@ fn keeper_places_many_items() {
     cluster.run_until("all items run", |_| rooms.count() >= count);
     cluster.run_for(2 * SECOND);
     assert_eq!(rooms.count(), count);
+}
+
+#[test]
+fn rolling_deploy_that_removes_items_stops_only_those() {
+    let mut cluster = Cluster::new(0, 3, Duration::ZERO);
+    let rooms = Rooms::default();
+    for machine in 0..3 {
+        cluster.start(machine, Kind::Plain);
+        rooms.add_with_count(&mut cluster, machine, 12);
+    }
+    cluster.run_until("all items run", |_| rooms.count() == 12);
+
+    for machine in 0..3 {
+        cluster.stop(machine, Stop::TreeFirst);
+        cluster.start(machine, Kind::Plain);
+        rooms.add_with_count(&mut cluster, machine, 4);
+        if machine == 0 {
+            cluster.on(0, async |program| {
+                let me = program.node.id();
+                let manual = start::<Job>(&program.node, &me, "room", "manual", &(), SECOND).await;
+                manual.unwrap();
+            });
+        }
+        cluster.run_for(8 * SECOND);
+    }
+
+    let names = cluster.program(0).node.groups().snapshot().names;
+    let expected = ["manual", "room/0", "room/1", "room/2", "room/3"];
+    assert_eq!(Vec::from_iter(names.keys()), expected);
+    assert_eq!(rooms.count(), expected.len());
 }
