@@ -499,7 +499,8 @@ impl Books {
     }
 
     async fn keep_only(&mut self, controller: &str, items: &BTreeSet<String>) {
-        let is_removed = |started_by: &str, id: &str| started_by == controller && !items.contains(id);
+        let is_removed =
+            |started_by: &str, id: &str| started_by == controller && !items.contains(id);
         let removed = self.children.remove_items(is_removed);
         if !removed.is_empty() {
             tracing::info!(

@@ -1,7 +1,11 @@
 //! The placement controller. One member decides where items run, and asks the hosts to start and
 //! stop them.
 
-use std::{collections::{BTreeMap, BTreeSet}, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use serde::Serialize;
 use tokio::{task::JoinSet, time::Instant};

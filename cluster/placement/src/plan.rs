@@ -271,7 +271,8 @@ impl Planner {
         // A command is pending until its result is visible, its time is over, or its node is gone.
         for (pending, will_run) in [(&mut self.starting, true), (&mut self.stopping, false)] {
             pending.retain(|place, until| {
-                let is_pending = *until > now && is_site(&place.1) && placed.contains(place) != will_run;
+                let is_pending =
+                    *until > now && is_site(&place.1) && placed.contains(place) != will_run;
                 if !is_pending {
                     note(place);
                 }

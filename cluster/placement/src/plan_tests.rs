@@ -314,7 +314,10 @@ impl World {
             }
             self.seen = self.runs.clone();
         }
-        for command in self.planner.observe_changes(self.now, &self.sites, &self.seen) {
+        for command in self
+            .planner
+            .observe_changes(self.now, &self.sites, &self.seen)
+        {
             self.commands += 1;
             let at = self.now + self.rng.duration_below(SECOND);
             self.under_way.push((at, command));

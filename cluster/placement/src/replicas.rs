@@ -81,7 +81,8 @@ impl Replicas {
             for node in before.into_iter().flatten() {
                 self.placed.remove(&(item.clone(), node));
             }
-            self.placed.extend(nodes.into_iter().map(|node| (item.clone(), node)));
+            self.placed
+                .extend(nodes.into_iter().map(|node| (item.clone(), node)));
         }
         std::mem::take(&mut self.outdated)
     }

@@ -1,6 +1,11 @@
 //! The driver of the [`Planner`]. Each node runs it, and the holder of a singleton sends the orders.
 
-use std::{collections::{BTreeMap, BTreeSet}, future::pending, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    future::pending,
+    sync::Arc,
+    time::Duration,
+};
 
 use tokio::{
     task::JoinSet,
@@ -125,7 +130,11 @@ async fn next_news(term: Option<&mut Term>, planner: &mut Planner, started: Inst
     }
 }
 
-async fn send(settings: Arc<Settings>, there: NodeId, order: Order) -> (NodeId, Result<Report, RemoteAskError>) {
+async fn send(
+    settings: Arc<Settings>,
+    there: NodeId,
+    order: Order,
+) -> (NodeId, Result<Report, RemoteAskError>) {
     let host = host_on(&settings.node, &there, &settings.name);
     let asking = host.ask(|reply| Request::Order(order, reply));
     let report = asking.timeout(ORDER_TIMEOUT).await;

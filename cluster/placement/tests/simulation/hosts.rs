@@ -87,7 +87,9 @@ fn child_that_has_exited_does_not_count_against_the_limit() {
         program.tree.start_child(host).await.unwrap();
 
         let me = node.id();
-        start::<Job>(&node, &me, "tidy", "a", &(), SECOND).await.unwrap();
+        start::<Job>(&node, &me, "tidy", "a", &(), SECOND)
+            .await
+            .unwrap();
         let refused = start::<Job>(&node, &me, "tidy", "b", &(), SECOND).await;
         let too_many = Refusal::TooMany { children_max: 1 };
         assert_eq!(refused.err(), Some(StartError::Refused(too_many)));
@@ -95,7 +97,9 @@ fn child_that_has_exited_does_not_count_against_the_limit() {
         let first = ActorHandle::from(node.groups().members::<Job>("tidy").remove(0));
         first.local().unwrap().stop();
         first.local().unwrap().closed().await;
-        start::<Job>(&node, &me, "tidy", "b", &(), SECOND).await.unwrap();
+        start::<Job>(&node, &me, "tidy", "b", &(), SECOND)
+            .await
+            .unwrap();
     });
 }
 

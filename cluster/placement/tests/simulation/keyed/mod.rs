@@ -111,7 +111,12 @@ impl Room {
             locked.overlaps.push(key.clone());
         }
         drop(locked);
-        Ok(Self { key, machine, log, is_loading: false })
+        Ok(Self {
+            key,
+            machine,
+            log,
+            is_loading: false,
+        })
     }
 
     fn note(&self, key: &str, number: u32) {

@@ -206,7 +206,8 @@ impl Core {
     }
 
     pub(crate) fn leave_stop_to_owner(&self) {
-        self.marks.fetch_or(mark::STOPPED_BY_OWNER, Ordering::SeqCst);
+        self.marks
+            .fetch_or(mark::STOPPED_BY_OWNER, Ordering::SeqCst);
     }
 
     pub(crate) fn is_stopped_by_owner(&self) -> bool {
