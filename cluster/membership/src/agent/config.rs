@@ -94,7 +94,7 @@ pub struct AgentConfig {
     /// What the node does after it is declared down.
     pub rejoin: Rejoin,
     /// How many events, and how many notices, are buffered for a slow subscriber before it misses
-    /// some.
+    /// some. A value above 262,144 is treated as 262,144.
     pub events_waiting_max: usize,
 }
 

@@ -66,6 +66,9 @@ pub use transport::DatagramTransport;
 /// The capacity of the command queue. Callers wait while it is full.
 const COMMANDS_WAITING_MAX: usize = 64;
 
+/// The greatest effective [`AgentConfig::events_waiting_max`].
+const EVENTS_WAITING_MAX: usize = 1 << 18;
+
 /// The maximum number of attempts to find a port that is free for both UDP and TCP.
 const PORT_ATTEMPTS_MAX: usize = 16;
 
@@ -184,9 +187,10 @@ impl Agent {
         // closes when the last handle is dropped.
         let (commands, inbox) = mpsc::channel(COMMANDS_WAITING_MAX);
 
-        // A broadcast channel panics if its capacity is 0.
-        let (events, _) = broadcast::channel(config.events_waiting_max.max(1));
-        let (notices, _) = broadcast::channel(config.events_waiting_max.max(1));
+        // A broadcast channel panics if its capacity is 0, and allocates all of it at once.
+        let capacity = config.events_waiting_max.clamp(1, EVENTS_WAITING_MAX);
+        let (events, _) = broadcast::channel(capacity);
+        let (notices, _) = broadcast::channel(capacity);
 
         // The state machine already has the fixed addresses. Host names and files can yield other
         // addresses over time, so a task resolves them repeatedly.

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::keep_majority::majority;
-use super::tally::Tally;
+use super::tally::{Location, Tally};
 use super::{LeaseAnswer, PartitionPolicy, StabilityWindow, Verdict, View};
 
 /// The default additional delay before a minority requests the lease.
@@ -54,17 +54,22 @@ impl PartitionPolicy for LeaseMajority {
         if let Some(verdict) = self.stability.instead(view) {
             return verdict;
         }
+        // A side that is a minority, or cannot tell, requests the lease after a delay.
+        let stable_after = self.stability.stable_after(view.len());
+        let asks_after = stable_after.saturating_add(self.minority_waits);
+        let wait = asks_after.saturating_sub(view.stable_for);
+        if wait.is_zero() {
+            return Verdict::AskLease;
+        }
+
+        // The lease is requested for the oldest member that has confirmed the view, in any role. If
+        // an older one is silent, the members of this side would refuse each other the lease.
+        let is_owner_unknown = Tally::of(view, None).eldest_not_lost() == Some(Location::Silent);
         match majority(&Tally::of(view, self.role.as_deref())) {
+            _ if is_owner_unknown => Verdict::Ask,
+            Verdict::Ask => Verdict::Ask,
             Verdict::DownUnreachable => Verdict::AskLease,
-            // This side is a minority, or cannot tell. It requests the lease after a delay.
-            _ => {
-                let stable_after = self.stability.stable_after(view.len());
-                let asks_after = stable_after.saturating_add(self.minority_waits);
-                match asks_after.saturating_sub(view.stable_for) {
-                    Duration::ZERO => Verdict::AskLease,
-                    wait => Verdict::WaitFor(wait),
-                }
-            }
+            _ => Verdict::WaitFor(wait),
         }
     }
 

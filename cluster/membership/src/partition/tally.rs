@@ -48,6 +48,12 @@ impl<'v> Tally<'v> {
         self.proven() + self.silent() + self.lost()
     }
 
+    /// Returns the location of the oldest voting member that is not lost.
+    pub(super) fn eldest_not_lost(mut self) -> Option<Location> {
+        self.lost.clear();
+        self.eldest()
+    }
+
     /// Returns the location of the oldest voting member.
     pub(super) fn eldest(&self) -> Option<Location> {
         let eldest = |ids: &[&'v NodeId]| ids.iter().map(|id| -> Age<'v> { (id.boot, id) }).min();

@@ -287,7 +287,8 @@ impl Config {
         if could_confirm < self.suspicion_confirmations {
             0
         } else {
-            self.suspicion_confirmations.min(could_confirm - 1)
+            self.suspicion_confirmations
+                .min(could_confirm.saturating_sub(1))
         }
     }
 }

@@ -573,3 +573,10 @@ async fn error_for_a_packet_size_names_the_setting_and_the_overhead() {
             .is_ok()
     );
 }
+
+#[tokio::test]
+async fn agent_starts_with_the_largest_event_buffer() {
+    let mut config = config("a", &[]);
+    config.events_waiting_max = usize::MAX;
+    assert_eq!(start(config).await.state(), State::Alive);
+}

@@ -1,6 +1,7 @@
 //! Tests of membership guarantees, over real loopback sockets.
 
 mod agent;
+mod lease;
 mod notices;
 mod partition;
 mod seeds;
