@@ -63,6 +63,11 @@ pub enum CertsError {
     /// The operating system provides no randomness for the gossip key.
     #[error("{0}")]
     Key(#[source] KeyError),
+    /// The CA's name has several attributes of one type, such as `DC=example, DC=com`.
+    #[error(
+        "the name of the CA repeats an attribute, such as DC or OU, which is not supported; issue the node certificates with that CA's own tools"
+    )]
+    RepeatedAttribute,
 }
 
 impl CertsError {

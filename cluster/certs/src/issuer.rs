@@ -9,6 +9,8 @@ use rcgen::{CertificateParams, DistinguishedName, DnType, DnValue, Error, KeyIdM
 use yasna::models::TaggedDerValue;
 use yasna::{ASN1Result, BERReader, Tag, tags};
 
+use crate::CertsError;
+
 /// The object identifier of the extension `subjectKeyIdentifier`.
 const SUBJECT_KEY_IDENTIFIER: [u64; 4] = [2, 5, 29, 14];
 
@@ -24,15 +26,20 @@ struct Attribute {
 }
 
 /// Returns the parameters with which rcgen signs in the name of this certificate.
-pub(crate) fn params(certificate: &[u8]) -> Result<CertificateParams, Error> {
+pub(crate) fn params(certificate: &[u8]) -> Result<CertificateParams, CertsError> {
     // BER is a superset of DER, and some CAs do not encode their certificates strictly.
     let fields = yasna::parse_ber(certificate, read_certificate)
-        .map_err(|_| Error::CouldNotParseCertificate)?;
+        .map_err(|_| CertsError::Issue(Error::CouldNotParseCertificate))?;
 
     let mut params = CertificateParams::default();
     params.distinguished_name = DistinguishedName::new();
     for Attribute { kind, value } in fields.subject {
-        params.distinguished_name.push(kind, name_value(&value)?);
+        // rcgen keeps one value of each kind, so its certificates would name another issuer.
+        if params.distinguished_name.get(&kind).is_some() {
+            return Err(CertsError::RepeatedAttribute);
+        }
+        let value = name_value(&value).map_err(CertsError::Issue)?;
+        params.distinguished_name.push(kind, value);
     }
     params.key_identifier_method = match fields.key_id {
         Some(key_id) => KeyIdMethod::PreSpecified(key_id),
@@ -197,6 +204,30 @@ GgQaPUE5nAT0Rc8AKvSfHduP+tjgFcRTgUIC
                 key: key.serialize_pem(),
             });
         }
+    }
+
+    #[test]
+    fn validity_beyond_the_year_9999_ends_in_that_year() {
+        assert_nodes_accept_certificates_of(
+            Authority::generate("shop", u32::MAX).unwrap().issued(),
+        );
+    }
+
+    #[test]
+    fn ca_whose_name_repeats_an_attribute_is_rejected() {
+        let key = KeyPair::generate().unwrap();
+        let mut ca = crate::params("CA", crate::Validity::Days(1));
+        ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        let name = &mut ca.distinguished_name;
+        name.push(DnType::OrganizationalUnitName, "Operations");
+        name.push(DnType::CustomDnType(vec![2, 5, 4, 11]), "Clusters");
+
+        let loaded = Authority::from_pem(Issued {
+            certificate: ca.self_signed(&key).unwrap().pem(),
+            key: key.serialize_pem(),
+        });
+        let error = loaded.unwrap_err().to_string();
+        assert!(error.contains("repeats an attribute"), "{error}");
     }
 
     #[test]

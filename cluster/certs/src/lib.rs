@@ -102,7 +102,8 @@ impl Authority {
     ///
     /// # Errors
     ///
-    /// Fails if the PEM data is invalid, or if the key matches no certificate.
+    /// Fails if the PEM data is invalid, if the key matches no certificate, or if the CA's name
+    /// repeats an attribute.
     pub fn from_pem(issued: Issued) -> Result<Self, CertsError> {
         let key = private_key(&issued.key)?;
         let public = key.subject_public_key_info();
@@ -113,7 +114,7 @@ impl Authority {
             .find(|certificate| certificate.windows(public.len()).any(|part| part == public))
             .ok_or(CertsError::OtherKey)?;
 
-        let params = issuer::params(own).map_err(CertsError::Issue)?;
+        let params = issuer::params(own)?;
         let issuer = Issuer::new(params, key);
         Ok(Self { issuer, issued })
     }
@@ -193,7 +194,7 @@ fn params(common_name: &str, validity: Validity) -> CertificateParams {
     if let Validity::Days(days) = validity {
         let now = OffsetDateTime::UNIX_EPOCH + wall_clock();
         params.not_before = now - CLOCK_SKEW;
-        params.not_after = now + Duration::days(days.into());
+        params.not_after = now.saturating_add(Duration::days(days.into()));
     }
     params
 }
