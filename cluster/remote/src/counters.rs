@@ -213,6 +213,10 @@ impl InHand {
         counters.asks_in_hand.fetch_add(1, Ordering::Relaxed);
         Self(counters)
     }
+
+    pub(crate) fn counters(&self) -> &LinkCounters {
+        &self.0
+    }
 }
 
 impl Drop for InHand {

@@ -41,6 +41,10 @@ pub(crate) use messages::{Run, SHARED_CHANNEL, varint};
 pub(crate) const SHUTDOWN_CHANNEL: u32 = SHARED_CHANNEL - 1;
 pub(crate) const HAS_COUNT: u32 = 1 << 31;
 
+/// The bit of a [`Frame::Demonitor`] whose other bits are the number of an acknowledged delivery,
+/// which the acceptor can forget. Acceptors up to release 0.1.6 ignore it as an unknown monitor.
+pub(crate) const RELEASES_DELIVERY: u64 = 1 << 63;
+
 /// The version of the framing. Every frame contains it, so that a misaligned stream is detected.
 pub const FRAMING: u8 = 1;
 

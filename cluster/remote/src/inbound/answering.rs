@@ -12,7 +12,12 @@ use treewarden_runtime::{
     wire::{self, Import, ReplySource, Site},
 };
 
-use super::{LinkEnvironment, channel::verdict_over, deliveries::Deliveries, receipts::Awaited};
+use super::{
+    LinkEnvironment,
+    channel::{hold_dropped, is_holding_dropped, verdict_over},
+    deliveries::Deliveries,
+    receipts::Awaited,
+};
 use treewarden_membership::swim::NodeId;
 
 use crate::{
@@ -181,9 +186,14 @@ impl Import for Answering {
         let in_hand = InHand::new(self.counters.clone());
         Box::new(move |answer| {
             // The ask counts as pending until its reply is queued for the link.
-            let _in_hand = in_hand;
-            if let Some(answering) = myself.upgrade() {
-                answering.answer(number, answer);
+            let in_hand = in_hand;
+            match myself.upgrade() {
+                Some(answering) if answer.is_err() && is_holding_dropped() => {
+                    hold_dropped(Box::new(move || answering.answer(number, answer)));
+                }
+                Some(answering) => answering.answer(number, answer),
+                None if answer.is_ok() => in_hand.counters().add(LinkCount::RepliesUnsent, 1),
+                None => {}
             }
         })
     }

@@ -1,10 +1,13 @@
 //! Opens and closes the channels of an inbound link, and delivers whole or fragmented messages.
 
+use std::sync::{Arc, Weak};
+
 use tokio::time::Instant;
 
 use super::{
     InboundLink,
     channel::{Forwarding, Inbound},
+    exposed::{Exposed, Exposures},
 };
 use crate::{
     counters::LinkCount,
@@ -16,6 +19,28 @@ use crate::{
 /// The number of refused channels that a dialer may leave unclosed. It exceeds what a dialer with
 /// the default limit can open before it reads the refusals.
 const REFUSED_CHANNELS_MAX: usize = 1 << 20;
+
+/// A channel that was not refused.
+pub(super) struct OpenChannel {
+    /// The name for which the dialer has opened it.
+    target: Box<str>,
+    /// The entry of the registry that the channel delivers to, or `None` for an endpoint.
+    exposure: Option<Weak<dyn Exposed>>,
+    pub(super) inbound: Box<dyn Inbound>,
+}
+
+impl OpenChannel {
+    /// Switches to the actor that has taken over the name, if there is one. A dialer keeps a channel
+    /// open across references, so even a new reference would otherwise reach the previous actor.
+    fn follow_name(&mut self, exposures: &Exposures) {
+        let is_removed = |exposure: &Weak<dyn Exposed>| exposure.strong_count() == 0;
+        if self.exposure.as_ref().is_some_and(is_removed)
+            && let Some(successor) = self.inbound.follow_name(&self.target, exposures)
+        {
+            self.exposure = Some(Arc::downgrade(&successor));
+        }
+    }
+}
 
 /// An owned copy of a frame's context. The time until the last fragment arrives is subtracted from
 /// its deadline.
@@ -51,7 +76,7 @@ impl OwnedContext {
 impl InboundLink<'_> {
     /// Removes a channel. A close in the middle of a fragmented message means that the channel was
     /// refused, so the partial message is discarded.
-    pub(super) fn close(&mut self, channel: u32) -> Option<Option<Box<dyn Inbound>>> {
+    pub(super) fn close(&mut self, channel: u32) -> Option<Option<OpenChannel>> {
         if self.messages.forget(&channel) {
             let counters = &self.answering.counters;
             counters.add(LinkCount::MessagesMisdirected, 1);
@@ -122,11 +147,14 @@ impl InboundLink<'_> {
     ) -> Result<(), LinkError> {
         self.answering.pipe.note_read(messages);
         match self.channels.get_mut(&channel.into()) {
-            Some(Some(open)) => match deliver(&mut **open) {
-                Ok(None) => {}
-                Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
-                Err(_overrun) => return Err(LinkError::Rules("it exceeded its credit")),
-            },
+            Some(Some(open)) => {
+                open.follow_name(self.exposures);
+                match deliver(&mut *open.inbound) {
+                    Ok(None) => {}
+                    Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
+                    Err(_overrun) => return Err(LinkError::Rules("it exceeded its credit")),
+                }
+            }
             Some(None) => self
                 .answering
                 .counters
@@ -156,9 +184,17 @@ impl InboundLink<'_> {
             }
             Err(OpenRefusal::UnknownTarget) => {
                 let found = self.exposures.find_endpoint(target, message, version);
-                found.map(|endpoint| endpoint.open(channel, answering))
+                found.map(|endpoint| OpenChannel {
+                    target: target.into(),
+                    exposure: None,
+                    inbound: endpoint.open(channel, answering),
+                })
             }
-            found => found.map(|actor| actor.open(channel, answering)),
+            found => found.map(|actor| OpenChannel {
+                target: target.into(),
+                exposure: Some(Arc::downgrade(&actor)),
+                inbound: actor.open(channel, answering),
+            }),
         };
         if let Err(reason) = opened {
             tracing::debug!(target, message, version, ?reason, "a channel was refused");

@@ -7,13 +7,15 @@
 //! handled, it is remembered until no further attempt can arrive, and duplicates are acknowledged
 //! immediately. Otherwise it is forgotten, and the next attempt is treated as the first.
 //!
+//! A sender *releases* an acknowledged delivery if none of its attempts can still be in transit.
+//! Other deliveries, and all those of senders up to release 0.1.6, expire after their deadline.
+//!
 //! The number of deliveries is limited per sending node, across all its boots. Further deliveries
-//! are refused until some expire. An inactive sender is removed when its deliveries have expired
-//! and a new sender appears.
+//! are refused until some are released or expire. An inactive sender is removed when its deliveries
+//! have expired and a new sender appears.
 
 use std::{
-    cmp::Reverse,
-    collections::{BinaryHeap, hash_map::Entry},
+    collections::{BTreeSet, hash_map::Entry},
     time::Duration,
 };
 
@@ -58,10 +60,16 @@ pub(crate) struct Deliveries<W> {
 
 #[derive(Debug)]
 struct OfSender<W> {
-    /// The value is `Some` while a delivery is pending, and `None` once it is handled.
-    deliveries: HashMap<DeliveryId, Option<W>>,
-    /// The deliveries by expiry time.
-    expiry: BinaryHeap<Reverse<(Instant, DeliveryId)>>,
+    deliveries: HashMap<DeliveryId, Remembered<W>>,
+    /// The same deliveries by expiry time.
+    expiry: BTreeSet<(Instant, DeliveryId)>,
+}
+
+#[derive(Debug)]
+struct Remembered<W> {
+    /// `Some` while the delivery is pending, and `None` once it is handled.
+    waiting: Option<W>,
+    forget_at: Instant,
 }
 
 impl<W> Default for Deliveries<W> {
@@ -98,14 +106,14 @@ impl<W> Deliveries<W> {
             .entry(sender.clone())
             .or_insert_with(|| OfSender {
                 deliveries: HashMap::default(),
-                expiry: BinaryHeap::new(),
+                expiry: BTreeSet::new(),
             });
         of_sender.expire(now);
 
         // At the limit, a new delivery is refused. Forgetting an old one could let it run twice.
         let remembered = of_sender.deliveries.len();
         match of_sender.deliveries.entry(id) {
-            Entry::Occupied(mut known) => match known.get_mut() {
+            Entry::Occupied(mut known) => match &mut known.get_mut().waiting {
                 None => Attempt::Handled,
                 Some(waiting) => {
                     // The sender has given up the earlier attempt, and waits only for this one.
@@ -115,9 +123,12 @@ impl<W> Deliveries<W> {
             },
             Entry::Vacant(_) if remembered >= REMEMBERED_MAX => Attempt::Refused,
             Entry::Vacant(vacant) => {
-                vacant.insert(Some(waits));
                 let forget_at = deadline + REMEMBERED_AFTER;
-                of_sender.expiry.push(Reverse((forget_at, id)));
+                vacant.insert(Remembered {
+                    waiting: Some(waits),
+                    forget_at,
+                });
+                of_sender.expiry.insert((forget_at, id));
                 Attempt::Fresh
             }
         }
@@ -133,15 +144,22 @@ impl<W> Deliveries<W> {
     ) -> Option<W> {
         let of_sender = self.of_senders.get_mut(sender)?;
         let waiting = if handled {
-            of_sender.deliveries.get_mut(&id)?.take()
+            of_sender.deliveries.get_mut(&id)?.waiting.take()
         } else {
-            of_sender.deliveries.remove(&id)?
+            of_sender.remove(id)?.waiting
         };
         of_sender.expire(now);
         if of_sender.is_empty() {
             self.of_senders.remove(sender);
         }
         waiting
+    }
+
+    /// Forgets a delivery of which no further attempt can arrive.
+    pub(crate) fn release(&mut self, sender: &NodeName, id: DeliveryId) {
+        if let Some(of_sender) = self.of_senders.get_mut(sender) {
+            of_sender.remove(id);
+        }
     }
 }
 
@@ -150,20 +168,25 @@ impl<W> OfSender<W> {
         self.deliveries.is_empty() && self.expiry.is_empty()
     }
 
+    fn remove(&mut self, id: DeliveryId) -> Option<Remembered<W>> {
+        let removed = self.deliveries.remove(&id)?;
+        self.expiry.remove(&(removed.forget_at, id));
+        Some(removed)
+    }
+
     /// Removes expired deliveries. A pending one cannot be resent any more, but stays until it is
     /// settled, so its expiry is postponed.
     fn expire(&mut self, now: Instant) {
-        while let Some(Reverse((at, id))) = self.expiry.peek().copied() {
-            if at > now {
-                return;
-            }
-            self.expiry.pop();
-            match self.deliveries.get(&id) {
-                Some(Some(_in_hands)) => {
-                    self.expiry.push(Reverse((now + REMEMBERED_AFTER, id)));
+        while let Some(&(at, id)) = self.expiry.first()
+            && at <= now
+        {
+            self.expiry.pop_first();
+            match self.deliveries.get_mut(&id) {
+                Some(pending) if pending.waiting.is_some() => {
+                    pending.forget_at = now + REMEMBERED_AFTER;
+                    self.expiry.insert((pending.forget_at, id));
                 }
-                Some(None) => drop(self.deliveries.remove(&id)),
-                None => {}
+                _ => drop(self.deliveries.remove(&id)),
             }
         }
     }

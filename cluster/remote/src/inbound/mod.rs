@@ -25,7 +25,7 @@ use tokio::{
 use treewarden_base::env::HashMap;
 use treewarden_runtime::wire;
 
-use self::{channel::Inbound, deliveries::Deliveries, exposed::Exposures};
+use self::{deliveries::Deliveries, exposed::Exposures};
 use crate::{
     codec::shared_bytes::decoding,
     config::LinkConfig,
@@ -39,13 +39,13 @@ use crate::{
     },
     counters::LinkCounters,
     error::LinkError,
-    frame::{Decoder, FRAME_BYTES_MAX, Frame, SHARED_CHANNEL},
+    frame::{Decoder, FRAME_BYTES_MAX, Frame, RELEASES_DELIVERY, SHARED_CHANNEL},
     transport::Reader,
 };
 use treewarden_membership::swim::NodeId;
 
 pub(crate) use answering::Answering;
-use channels::OwnedContext;
+use channels::{OpenChannel, OwnedContext};
 pub(crate) use receipts::Awaited;
 pub(crate) use watch::UNKNOWN_TARGET;
 
@@ -117,7 +117,7 @@ struct InboundLink<'a> {
     exposures: &'a Exposures,
     config: &'a LinkConfig,
     /// A refused channel is `None`, and its messages are dropped.
-    channels: Numbered<Option<Box<dyn Inbound>>>,
+    channels: Numbered<Option<OpenChannel>>,
     /// How many of `channels` were refused. The dialer closes them when it learns of that.
     refused_channels: usize,
     /// Whether this link has logged that it has reached `channels_max`.
@@ -287,7 +287,7 @@ impl InboundLink<'_> {
             } => self.open(channel, target, message, version),
             Frame::Close { channel } => match self.close(channel) {
                 Some(Some(open)) => {
-                    open.close();
+                    open.inbound.close();
                     Ok(())
                 }
                 // The channel was refused, so it has no backlog to deliver first.
@@ -299,6 +299,10 @@ impl InboundLink<'_> {
             },
 
             Frame::Monitor { number, target } => self.monitor(number, target),
+            Frame::Demonitor { number } if number & RELEASES_DELIVERY != 0 => {
+                self.answering.release(number & !RELEASES_DELIVERY);
+                Ok(())
+            }
             Frame::Demonitor { number } => {
                 if let Some(monitor) = self.monitors.remove(&number) {
                     monitor.abort();

@@ -90,6 +90,14 @@ impl Answering {
         None
     }
 
+    /// Forgets the caller's delivery with this number. One that an earlier boot of the caller has
+    /// started is not found, and expires instead.
+    pub(super) fn release(&self, number: u64) {
+        let boot = self.caller.boot;
+        let id = DeliveryId { boot, number };
+        self.deliveries.locked().release(&self.caller.name, id);
+    }
+
     fn acknowledge(&self, number: u64, handled: bool) {
         self.pipe.push(&if handled {
             Frame::Reply {

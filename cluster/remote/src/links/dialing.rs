@@ -6,6 +6,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::{
     Shared,
+    directory::Location,
     relay::{
         route::{Route, Via},
         tunnel,
@@ -28,6 +29,9 @@ use crate::{
 
 /// The number of ping intervals between two checks whether a link is still used.
 const PINGS_PER_CHECK: u32 = 10;
+
+/// The interval at which a dial checks whether the address of a caller has become known.
+const LOCATE_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Dials after `pause`, serves the link until it ends, and then reports the loss to `peer`.
 pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Duration) {
@@ -132,7 +136,14 @@ async fn dial(
     pause: Duration,
 ) -> Result<Greeted, LinkError> {
     sleep(pause).await;
-    let connecting = tunnel::connect(links, &peer.id, via.as_ref());
+    let connecting = async {
+        // A node that has just joined can call this one before gossip has brought its address.
+        while links.directory.locate(&peer.id) == Location::Unknown && links.is_called_by(&peer.id)
+        {
+            sleep(LOCATE_INTERVAL).await;
+        }
+        tunnel::connect(links, &peer.id, via.as_ref()).await
+    };
     let connection = timeout(links.config.connect_timeout, connecting)
         .await
         .map_err(|_| LinkError::Silent)??;

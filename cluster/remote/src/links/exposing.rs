@@ -62,7 +62,7 @@ impl Links {
     }
 
     /// Removes a name, and returns whether it was exposed. Open channels to the actor stay open
-    /// until their senders close them.
+    /// until their senders close them, or another actor is exposed under the name.
     pub fn withdraw(&self, name: &str) -> bool {
         self.shared.exposures.remove(name, None)
     }

@@ -3,7 +3,7 @@
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::NodeId;
 
-use super::Links;
+use super::{Links, Shared};
 use crate::lane::Lane;
 
 /// The state of the links between this node and another.
@@ -29,12 +29,10 @@ impl Links {
         let control = peers.iter().find(|peer| peer.lane == Lane::Control);
         let is_broken = !is_open && control.is_some_and(|peer| peer.is_broken());
 
-        let callers = self.shared.callers.locked();
-        let is_caller = |lane| callers.contains_key(&(node.clone(), lane));
         LinkStatus {
             is_open,
             is_broken,
-            is_called: Lane::ALL.into_iter().any(is_caller),
+            is_called: self.shared.is_called_by(node),
         }
     }
 
@@ -42,5 +40,14 @@ impl Links {
     #[doc(hidden)]
     pub fn dial(&self, node: &NodeId) {
         self.shared.peer(node, Lane::Control).dial();
+    }
+}
+
+impl Shared {
+    /// Returns whether a node has an open link to this one.
+    pub(super) fn is_called_by(&self, node: &NodeId) -> bool {
+        let callers = self.callers.locked();
+        let is_caller = |lane| callers.contains_key(&(node.clone(), lane));
+        Lane::ALL.into_iter().any(is_caller)
     }
 }

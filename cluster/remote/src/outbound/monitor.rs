@@ -59,6 +59,7 @@ struct State {
     /// Whether the monitor is registered with the current link, or with the one being dialed.
     is_armed: bool,
     is_told_unreachable: bool,
+    has_lost_a_link: bool,
     has_ended: bool,
     /// The newest known incarnation.
     incarnation: u64,
@@ -191,8 +192,13 @@ impl MonitorInbox {
         }
     }
 
-    /// Reports the loss of the link, which also ends the monitoring on the other node.
-    pub(crate) fn link_lost(&self) {
+    /// Reports the loss of the link, which also ends the monitoring on the other node. A link that
+    /// never worked continues the outage that began with the loss of the previous one.
+    pub(crate) fn link_lost(&self, has_worked: bool) {
+        let mut state = self.state.locked();
+        state.is_told_unreachable |= state.has_lost_a_link && !has_worked;
+        state.has_lost_a_link = true;
+        drop(state);
         self.tell_unreachable(true);
     }
 

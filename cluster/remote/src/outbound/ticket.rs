@@ -54,6 +54,10 @@ impl Ticket {
         }
     }
 
+    pub(crate) fn is_settled(&self) -> bool {
+        matches!(*self.0.locked(), State::Settled(_))
+    }
+
     pub(crate) fn poll(&self, waker: &Waker) -> Poll<Result<(), Unsent>> {
         match &mut *self.0.locked() {
             State::Settled(outcome) => Poll::Ready(*outcome),

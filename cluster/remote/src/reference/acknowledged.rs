@@ -22,7 +22,7 @@ use tokio::{
 use treewarden_runtime::{AskError, MessageContext};
 
 use crate::{
-    error::{RemoteAskError, RemoteTellError},
+    error::RemoteAskError,
     frame::WireDelivery,
     inbound::deliveries::DeliveryId,
     message::{Cold, Exported, Note, Outgoing, RemoteMessage, Sink, hand_over, next_number},
@@ -114,18 +114,9 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
                 return Err(DeliveryError::HasReply);
             }
             Err(error) => {
-                // Only the kind of the error is needed, so `()` stands in for the message.
-                let reason = match RemoteTellError::from_encode((), error) {
-                    RemoteTellError::TooLarge { bytes_max, .. } => {
-                        RemoteAskError::TooLarge { bytes_max }
-                    }
-                    error => RemoteAskError::Unencodable {
-                        error: error.to_string(),
-                    },
-                };
                 return Err(DeliveryError::NotHandled {
                     attempts: 0,
-                    reason,
+                    reason: RemoteAskError::from_encode(error),
                 });
             }
         };
@@ -134,16 +125,23 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         let delivery = peer.next_delivery();
         let mut attempts = 0;
         let mut may_have_been_handled = false;
+        let mut may_be_in_transit = false;
         loop {
             let context = context.clone().with_attempt(attempts);
             let outcome = attempt(self.target, &payload, context, delivery, deadline).await;
-            let Err(reason) = outcome.map_err(RemoteAskError::without_not_connected) else {
+            let Err(reason) = outcome else {
+                // An attempt on a lost link could still arrive, and must be recognized then.
+                if !may_be_in_transit {
+                    peer.release_delivery(delivery);
+                }
                 return Ok(());
             };
 
             // Doubt is never cleared: a later refusal says nothing about an earlier attempt.
             attempts += 1;
             may_have_been_handled |= !reason.is_safe_to_retry();
+            may_be_in_transit |= reason == AskError::Disconnected.into();
+            let reason = reason.without_not_connected();
 
             // A reference belongs to one boot and each attempt has the same bytes, so these errors
             // would recur.
@@ -178,6 +176,12 @@ async fn attempt(
     deadline: Instant,
 ) -> Result<(), RemoteAskError> {
     let peer = &target.peer;
+
+    // The first link may have revealed a lower limit than the one for which the message was encoded.
+    let bytes_max = peer.payload_bytes_max();
+    if payload.len() > bytes_max {
+        return Err(RemoteAskError::TooLarge { bytes_max });
+    }
 
     // If the attempt fails with an error that `AskError` cannot express, the peer stores that error
     // here.

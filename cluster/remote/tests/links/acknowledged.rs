@@ -232,3 +232,42 @@ async fn failed_delivery_reports_whether_a_retry_is_safe() {
         })
     );
 }
+
+/// The receiver remembers at most 65,536 deliveries of one node.
+#[tokio::test]
+async fn acknowledged_deliveries_do_not_fill_the_receiver() {
+    const MESSAGES: u64 = 66_000;
+    let (_a, _b, r) = pair().await;
+    let mut delivering = tokio::task::JoinSet::new();
+    for n in 0..MESSAGES {
+        let r = r.clone();
+        delivering.spawn(async move { r.deliver(Msg::Note(n)).timeout(Duration::MAX).await });
+    }
+    while let Some(delivered) = soon(delivering.join_next()).await {
+        assert_eq!(delivered.unwrap(), Ok(()));
+    }
+    let mut noted = soon(r.ask(Msg::Noted)).await.unwrap();
+    noted.sort_unstable();
+    assert!(noted.into_iter().eq(0..MESSAGES), "once each");
+}
+
+#[tokio::test]
+async fn delivery_above_the_limit_of_the_receiver_is_not_repeated() {
+    let world = World::default();
+    let a = Node::start(&world, "a").await;
+    let mut small = Spec::default();
+    small.config.message_bytes_max = 8192;
+    let b = Node::start_with(&world, id("b", 1), small).await;
+    b.expose("r", Recorder::default());
+
+    // There is no link yet, so only the first attempt reveals the limit.
+    let r = a.remote(&b, "r");
+    let delivery = r.deliver(Msg::Text("x".repeat(200_000)));
+    assert_eq!(
+        soon(delivery.timeout(Duration::from_secs(10))).await,
+        Err(DeliveryError::NotHandled {
+            attempts: 2,
+            reason: RemoteAskError::TooLarge { bytes_max: 8192 }
+        })
+    );
+}

@@ -485,14 +485,86 @@ async fn existing_reference_follows_a_name_to_a_new_actor() {
     soon(s.tell(Msg::Stop)).await.unwrap();
     soon(first.closed()).await;
     b.expose("s", Recorder::default());
-    let noted = soon(async {
-        loop {
-            // The first ask discovers that the previous actor is gone.
-            if let Ok(noted) = s.ask(Msg::Noted).await {
-                return noted;
-            }
+    assert_eq!(soon(s.ask(Msg::Noted)).await, Ok(vec![]));
+}
+
+#[tokio::test]
+async fn tells_reach_the_actor_that_has_taken_over_a_name() {
+    let (a, b, _) = pair().await;
+    let first = b.expose("s", Recorder::default());
+    soon(a.remote(&b, "s").tell(Msg::Stop)).await.unwrap();
+    soon(first.closed()).await;
+    b.expose("s", Recorder::default());
+
+    // The channel of the first reference is still open.
+    let s = a.remote(&b, "s");
+    for n in 0..3 {
+        soon(s.tell(Msg::Note(n))).await.unwrap();
+    }
+    assert_eq!(soon(s.ask(Msg::Noted)).await, Ok(vec![0, 1, 2]));
+}
+
+/// A request that the receiver rejects only after it has decoded the reply.
+#[derive(Serialize, Deserialize)]
+struct Late(Reply<()>, Even);
+
+#[derive(Serialize, Deserialize)]
+#[serde(try_from = "u8")]
+struct Even(u8);
+
+impl TryFrom<u8> for Even {
+    type Error = &'static str;
+
+    fn try_from(number: u8) -> Result<Self, Self::Error> {
+        match number % 2 {
+            0 => Ok(Self(number)),
+            _ => Err("the number is odd"),
         }
-    })
-    .await;
-    assert!(noted.is_empty());
+    }
+}
+
+impl RemoteMessage for Late {
+    const NAME: &'static str = "test/late";
+    const VERSION: u32 = 1;
+}
+
+/// The conversion drops the reply.
+impl From<Late> for Msg {
+    fn from(Late(_reply, Even(number)): Late) -> Self {
+        Self::Note(number.into())
+    }
+}
+
+#[tokio::test]
+async fn ask_that_fails_to_decode_after_its_reply_is_safe_to_retry() {
+    let (a, b, _) = pair().await;
+    let actor = b.expose("s", Recorder::default());
+    b.links.expose_also::<Late, Msg>("s", &actor).unwrap();
+    let s = a.links.remote::<Late>(&b.id, "s");
+    let ask = |number| soon(s.ask(move |reply| Late(reply, Even(number))));
+    let rejected = Err(RemoteAskError::Undecodable);
+    let handled = Err(AskError::NoReply.into());
+
+    assert_eq!(ask(1).await, rejected);
+    assert_eq!(ask(2).await, handled);
+
+    // These three share a frame.
+    let together = tokio::join!(ask(4), ask(5), ask(6));
+    assert_eq!(together, (handled.clone(), rejected, handled));
+    assert_eq!(a.count(LinkCount::RepliesLate), 0);
+}
+
+#[tokio::test]
+async fn tells_follow_a_name_that_was_withdrawn_and_exposed_again() {
+    let (a, b, r) = pair().await;
+    soon(r.tell(Msg::Note(1))).await.unwrap();
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1]));
+
+    assert!(b.links.withdraw("r"));
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1]), "still open");
+
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    soon(r.tell(Msg::Note(2))).await.unwrap();
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![2]));
 }

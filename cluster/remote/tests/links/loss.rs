@@ -183,3 +183,44 @@ async fn shutdown_gives_the_peer_time_to_read_the_last_frames() {
         assert!(begun.elapsed() >= Spec::default().config.close_timeout / 2);
     }
 }
+
+#[tokio::test]
+async fn reply_after_the_end_of_its_link_is_counted() {
+    let world = World::default();
+    let a = Node::start(&world, "a").await;
+    let b = Node::start(&world, "b").await;
+    let gate = std::sync::Arc::new(tokio::sync::Semaphore::new(0));
+    let recorder = Recorder {
+        gate: Some(gate.clone()),
+        ..Recorder::default()
+    };
+    b.expose("r", recorder);
+    let r = a.remote(&b, "r");
+    soon(r.tell(Msg::Note(1))).await.unwrap();
+    let cutting = async {
+        until(|| b.links.counters().asks_in_hand() == 1).await;
+        a.links.break_all();
+        until(|| b.links.incoming() == 0).await;
+    };
+    let (asked, ()) = tokio::join!(soon(r.ask(Msg::Noted)), cutting);
+    assert_eq!(asked, Err(AskError::Disconnected.into()));
+
+    gate.add_permits(1);
+    until(|| b.links.counters().asks_in_hand() == 0).await;
+    assert_eq!(b.count(LinkCount::RepliesUnsent), 1);
+}
+
+/// A node that has just joined can call a member before that member has had its gossip.
+#[tokio::test]
+async fn tell_to_a_caller_waits_until_its_address_is_known() {
+    let (a, b, r) = pair().await;
+    a.expose("back", Recorder::default());
+    a.world.place(&a.id, Location::Unknown);
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
+
+    let back = b.remote(&a, "back");
+    soon(back.tell(Msg::Note(1))).await.unwrap();
+    tokio::time::sleep(Duration::from_millis(50)).await;
+    a.world.place(&a.id, Location::At(a.links.local_addr()));
+    assert_eq!(soon(back.ask(Msg::Noted)).await, Ok(vec![1]));
+}

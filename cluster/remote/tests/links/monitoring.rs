@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use treewarden_remote::{Lane, Location, RemoteMonitor, UnknownTarget};
+use treewarden_remote::{Lane, Location, Refusal, RemoteMonitor, UnknownTarget};
 use treewarden_runtime::{ExitReason, MonitorEvent};
 
 use super::support::*;
@@ -102,4 +102,31 @@ async fn monitor_reports_that_the_node_is_down() {
     ));
     let mut late = r.monitor();
     assert_eq!(next(&mut late).await, ("gone", "node down".into()));
+}
+
+#[tokio::test]
+async fn monitor_reports_one_outage_although_links_are_refused() {
+    let (a, b, r) = pair().await;
+    let mut monitor = r.monitor();
+    let control = r.on(Lane::Control);
+    assert_eq!(soon(control.ask(Msg::Noted)).await, Ok(vec![]));
+
+    // The other node completes each handshake, and refuses the link only after it.
+    b.world.place(&a.id, Location::Down);
+    b.links.node_down(&a.id);
+    assert_eq!(next(&mut monitor).await, ("down", "unreachable".into()));
+    tokio::select! {
+        event = monitor.next() => panic!("{event:?}"),
+        () = until(|| a.links.counters().was_refused(Refusal::DialerDown) >= 3) => {}
+    }
+
+    // The loss of a link that has worked is a new outage.
+    b.world.place(&a.id, Location::At(a.links.local_addr()));
+    tokio::select! {
+        biased;
+        event = monitor.next() => panic!("{event:?}"),
+        () = soon(async { while control.ask(Msg::Noted).await.is_err() {} }) => {}
+    }
+    b.links.break_all();
+    assert_eq!(next(&mut monitor).await, ("down", "unreachable".into()));
 }

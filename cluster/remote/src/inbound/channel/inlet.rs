@@ -4,6 +4,7 @@
 //! endpoint does not compile a mailbox that it never uses.
 
 use std::{
+    any::Any,
     collections::VecDeque,
     pin::Pin,
     sync::Arc,
@@ -22,6 +23,9 @@ pub(crate) trait Inlet<M>: Send + Sync {
     fn path(&self) -> Arc<str>;
 
     fn too_heavy(&self) -> AskError;
+
+    /// Continues with `successor`, if that is the address of an actor with the same messages.
+    fn replace(&mut self, successor: &dyn Any);
 
     fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M>;
 
@@ -44,6 +48,12 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
 
     fn too_heavy(&self) -> AskError {
         Self::too_heavy(self)
+    }
+
+    fn replace(&mut self, successor: &dyn Any) {
+        if let Some(successor) = successor.downcast_ref::<Self>() {
+            *self = successor.clone();
+        }
     }
 
     fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M> {

@@ -151,6 +151,11 @@ pub(super) fn drop_refused<M>(message: M, verdict: AskError) {
     }
 }
 
+/// Returns whether [`verdict_over`] replaces the error of a reply that is dropped now.
+pub(super) fn has_verdict() -> bool {
+    VERDICT.get().is_some()
+}
+
 /// Returns the error for a dropped reply: `error`, unless this module is discarding its message.
 pub(crate) fn verdict_over(error: AskError) -> AskError {
     match error {

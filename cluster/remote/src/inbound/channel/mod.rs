@@ -11,43 +11,48 @@
 //! | File | Subject |
 //! |---|---|
 //! | `mod` | The reader's side: charges credit, decodes, and tries the mailbox |
+//! | `decoder` | Runs the user's decoder, and handles the replies that it drops |
 //! | `forwarder` | Messages that have to wait or are slow to decode |
 //! | `mailbox` | Mailbox access for both, and the frames sent back |
 //! | `inlet` | The address of the actor, behind a trait |
 
+mod decoder;
 mod forwarder;
 mod inlet;
 mod mailbox;
 
-use std::{
-    collections::VecDeque,
-    marker::PhantomData,
-    panic::{AssertUnwindSafe, catch_unwind},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::VecDeque, marker::PhantomData, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use tokio::time::Instant;
 use treewarden_runtime::{MessageContext, TellError, wire};
 
-use super::Answering;
+use super::{
+    Answering,
+    exposed::{Exposed, Exposures},
+};
 use crate::{
-    codec::{CodecError, LONG_BYTES, reply_list, shared_bytes::decoding},
+    codec::{CodecError, LONG_BYTES, shared_bytes::decoding},
     credit::{Overrun, ReceiveCredit, Returns},
     frame::{Messages, MessagesIter, WireContext},
     message::{RemoteMessage, context_from_wire},
 };
+use decoder::decode;
 use forwarder::{Forwarder, Message, Waiting};
 use inlet::Inlet;
 use mailbox::Mailbox;
 
+pub(crate) use decoder::{hold_dropped, is_holding_dropped};
 pub(crate) use forwarder::Forwarding;
 pub(crate) use mailbox::{Receiver, verdict_over};
 
 /// A type-erased channel. Call its methods inside [`wire::receive`], which routes replies to the
 /// link.
 pub(crate) trait Inbound: Send {
+    /// Continues with the actor that is now exposed as `name`, and returns it. Without such an
+    /// actor, or while earlier messages wait in the backlog, the channel keeps its actor.
+    fn follow_name(&mut self, name: &str, exposures: &Exposures) -> Option<Arc<dyn Exposed>>;
+
     /// Delivers a batch of messages. The caller must poll a returned future.
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun>;
 
@@ -162,14 +167,10 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         messages: &mut MessagesIter<'_>,
         decoded: &mut VecDeque<M>,
     ) -> Result<(), CodecError> {
-        // `Deserialize` is user code. Its panic must not close the shared link.
-        let result = catch_unwind(AssertUnwindSafe(|| {
-            for payload in messages.take(TOGETHER) {
-                decoded.push_back(decode_as_sent::<W>(payload)?.into());
-            }
-            Ok(())
-        }));
-        result.unwrap_or_else(|_panic| Err(decoder_panicked()))
+        for payload in messages.take(TOGETHER) {
+            decoded.push_back(decode::<W, M>(payload)?);
+        }
+        Ok(())
     }
 
     /// Passes decoded messages to the mailbox until it is full. The rest stay in `decoded`.
@@ -219,6 +220,16 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
 }
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
+    fn follow_name(&mut self, name: &str, exposures: &Exposures) -> Option<Arc<dyn Exposed>> {
+        // A running forwarder holds the only other reference.
+        let Receiver::Actor(actor) = &mut Arc::get_mut(&mut self.forwarder)?.mailbox.target else {
+            return None;
+        };
+        let successor = exposures.find_for(name, W::NAME, W::VERSION).ok()?;
+        actor.replace(successor.actor());
+        Some(successor)
+    }
+
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun> {
         // Batching gains nothing for one message, and an endpoint takes messages only one at a
         // time. The messages of a batch have no context.
@@ -359,30 +370,4 @@ fn decode_with<R>(context: &mut Option<MessageContext>, decode: impl FnOnce() ->
     let (decoded, has_reply) = wire::has_reply(decode);
     *context = Some(arrived.from_elsewhere(has_reply));
     decoded
-}
-
-/// Decodes a message. Must run inside `wire::receive`, which routes the message's replies.
-fn decode<W: RemoteMessage, M: From<W>>(payload: &[u8]) -> Result<M, CodecError> {
-    // `Deserialize` is user code. Its panic must not close the shared link.
-    let decoded = catch_unwind(AssertUnwindSafe(|| {
-        decode_as_sent::<W>(payload).map(M::from)
-    }));
-    match decoded {
-        Ok(result) => result,
-        Err(_panic) => Err(decoder_panicked()),
-    }
-}
-
-#[inline(always)]
-fn decode_as_sent<W: RemoteMessage>(payload: &[u8]) -> Result<W, CodecError> {
-    if W::IS_SELF_DESCRIBING {
-        reply_list::decode(payload, W::decode)
-    } else {
-        W::decode(payload)
-    }
-}
-
-#[cold]
-fn decoder_panicked() -> CodecError {
-    CodecError::Failed("its decoder panicked".into())
 }

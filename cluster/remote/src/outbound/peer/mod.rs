@@ -51,7 +51,7 @@ use crate::{
     },
     counters::{LinkCount, LinkCounters, WARNING_INTERVAL},
     error::{LinkError, RemoteAskError},
-    frame::{Frame, Nack, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
+    frame::{Frame, Nack, RELEASES_DELIVERY, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
     inbound::deliveries::DeliveryId,
     lane::Lane,
     links::Shared,
@@ -204,6 +204,12 @@ impl Peer {
         links.map_or(nobody, |links| links.next_delivery())
     }
 
+    /// Lets the other node forget a delivery of which no further attempt can arrive.
+    pub(crate) fn release_delivery(&self, delivery: DeliveryId) {
+        let number = delivery.number | RELEASES_DELIVERY;
+        self.locked().queue.push(&Frame::Demonitor { number });
+    }
+
     /// Returns the delay after this many failed attempts.
     pub(crate) fn pause(&self, attempts: u32) -> Duration {
         self.config.backoff(attempts)
@@ -217,7 +223,7 @@ impl Peer {
             },
             Unsent::Full | Unsent::TooManyChannels => AskError::Refused.into(),
             // The request was never sent, regardless of how the link ended.
-            Unsent::Disconnected => AskError::Disconnected.into(),
+            Unsent::Disconnected => RemoteAskError::NotConnected,
             Unsent::NodeDown => RemoteAskError::NodeDown,
             Unsent::ShutDown => RemoteAskError::ShutDown,
         }
@@ -367,6 +373,9 @@ impl Peer {
             self.note_unsent(messages, why, is_expected);
             return;
         }
+        // An acceptor can refuse a link after the dialer has opened it.
+        let has_worked =
+            matches!(state.phase, Phase::Open { .. }) && !matches!(why, LinkError::WasRefused(_));
         state.failures = match state.phase {
             Phase::Open { since } if since.elapsed() >= self.config.backoff_max => 0,
             _ => state.failures.saturating_add(1),
@@ -386,7 +395,7 @@ impl Peer {
         self.note_unsent(messages, why, is_expected);
         aftermath.settle();
         for inbox in monitors {
-            inbox.link_lost();
+            inbox.link_lost(has_worked);
         }
         tracing::debug!(node = %self.id, %why, "a link was closed or failed to connect");
     }

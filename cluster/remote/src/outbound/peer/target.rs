@@ -165,6 +165,11 @@ impl Target {
 
     /// Removes a message from the wait queue. Returns `false` if it has already left the queue.
     pub(crate) fn cancel(&self, ticket: &Arc<Ticket>) -> bool {
+        // A search for a ticket that has left the queue would pass all the waiting senders.
+        if ticket.is_settled() {
+            return false;
+        }
+
         let mut state = self.peer.locked();
         let line = &mut state.channel(self.slot).line;
         let position = line
