@@ -3,7 +3,9 @@
 #![allow(clippy::disallowed_methods, reason = "tests spawn as programs do")]
 #![allow(missing_docs)]
 
+mod actions;
 mod blocking;
+mod busy;
 mod change;
 mod combined;
 mod common;
@@ -12,6 +14,7 @@ mod dispatchers;
 mod draining;
 mod embedding;
 mod events;
+mod hung;
 mod in_place;
 mod kept;
 mod last_words;
@@ -23,9 +26,12 @@ mod needs;
 mod one_shots;
 mod partition;
 mod pool;
+#[cfg(all(unix, feature = "process"))]
+mod process;
 mod properties;
 mod reading;
 mod recycle;
+mod reports;
 mod restart;
 mod schedules;
 mod servers;

@@ -460,3 +460,31 @@ async fn every_handle_follows_a_resize() {
         }
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn router_follows_resizes_after_its_handle_is_dropped() {
+    let pool = pool(&Log::default(), 2);
+    let (tree, workers) = start(&system(), &pool).await;
+    let router = pool.find::<Order>(&tree).unwrap().router().clone();
+    for size in [4, 1, 3] {
+        workers.resize(size).await.unwrap();
+        assert_eq!(router.count(), size);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn pool_is_found_after_a_temporary_worker_has_exited() {
+    for exited in 0..3 {
+        let make = puppets(&Log::default());
+        let temporary = treewarden_supervisor::Restart::Temporary;
+        let pool = pool_of(3, move |number| make(number).restart(temporary));
+        let (tree, workers) = start(&system(), &pool).await;
+        workers.all()[exited].tell(Order::Stop).await.unwrap();
+        settle().await;
+
+        let found = pool.find::<Order>(&tree).unwrap();
+        assert_eq!((found.count(), found.router().count()), (2, 2));
+        workers.resize(4).await.unwrap();
+        assert_eq!(found.all(), workers.all());
+    }
+}

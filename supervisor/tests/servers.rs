@@ -158,3 +158,23 @@ async fn listed_server_keeps_its_listener_when_its_supervisor_restarts() {
     settle().await;
     assert!(tree.inspect().to_string().contains("tcp-connection#1"));
 }
+
+#[tokio::test(start_paused = true)]
+async fn connections_outlive_their_listener_until_the_shutdown() {
+    let log = Log::default();
+    let noted = log.clone();
+    let tree = start(Supervisor::one_for_one("app")).await;
+    let server = tree.serve("jobs", backlog(1), move |_, stop| {
+        let log = noted.clone();
+        async move {
+            stop.cancelled().await;
+            log.note("cancelled");
+        }
+    });
+    server.await;
+    sleep(SECOND).await;
+    assert_eq!(log.take(), "");
+
+    assert!(tree.shutdown().await.is_clean());
+    assert_eq!(log.take(), "cancelled");
+}

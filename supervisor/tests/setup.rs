@@ -81,3 +81,12 @@ async fn setup_reports_limits_and_merges_identical_children() {
     assert_eq!(watched.time("stop_time"), Some(5 * SECOND));
     tree.shutdown().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn no_number_of_crashes_of_a_spawned_future_ends_the_tree() {
+    let app = Supervisor::one_for_one("app");
+    let tree = app.start(&system()).await.expect("it starts");
+    tree.spawn("loop", std::future::pending::<()>);
+    settle().await;
+    assert_eq!(setup(&tree, "child", "/app/loop").count("crashes"), None);
+}

@@ -20,7 +20,7 @@ use treewarden_runtime::host::thread_of;
 use treewarden_runtime::plumbing::Contained;
 use treewarden_runtime::{ExitReason, Failure, Panic, System};
 
-use super::incarnation::IncarnationReporter;
+use super::incarnation::{IncarnationReporter, Turns};
 use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
 
@@ -124,6 +124,7 @@ pub(super) struct BlockingKind {
     /// supervisor is dropped.
     stop_sender: Option<Sender<Infallible>>,
     killed: Arc<AtomicBool>,
+    turns: Turns,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
 }
 
@@ -134,6 +135,7 @@ impl BlockingKind {
             function,
             stop_sender: None,
             killed: Arc::default(),
+            turns: Turns::default(),
             last_exit: Arc::default(),
         }
     }
@@ -172,11 +174,13 @@ impl ChildKind for BlockingKind {
 
         let function = self.function.clone();
         let killed = self.killed.clone();
+        let mut turn = self.turns.take_next();
         let last_exit = self.last_exit.clone();
 
         // The thread gets a clone, because `context` is still needed if it cannot be spawned.
         let on_thread = context.clone();
         let spawned = thread_of(&self.child.path).spawn(move || {
+            turn.begin_blocking();
             let _context = runtime.enter();
             let reason = run(&*function, &on_thread, &killed);
             // After the exit, the supervisor usually has the last reference.

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use tokio::sync::watch;
+use tokio::sync::{oneshot, watch};
 use treewarden_runtime::ExitReason;
 use treewarden_runtime::host::{Life, Observer};
 
@@ -64,6 +64,44 @@ impl IncarnationReporter {
 impl Drop for IncarnationReporter {
     fn drop(&mut self) {
         self.report(ExitReason::Killed);
+    }
+}
+
+/// Keeps the incarnations of one child from overlapping. A supervisor that has abandoned a hung
+/// incarnation can be restarted, and then starts the next one without having seen an exit.
+#[derive(Default)]
+pub(super) struct Turns(Option<oneshot::Receiver<()>>);
+
+/// The turn of one incarnation, which ends when this value is dropped.
+pub(super) struct Turn {
+    previous: Option<oneshot::Receiver<()>>,
+    _own: oneshot::Sender<()>,
+}
+
+impl Turns {
+    pub(super) fn take_next(&mut self) -> Turn {
+        let (own, ended) = oneshot::channel();
+        Turn {
+            previous: self.0.replace(ended),
+            _own: own,
+        }
+    }
+}
+
+impl Turn {
+    /// Waits until the previous turn has ended.
+    pub(super) async fn begin(&mut self) {
+        if let Some(previous) = self.previous.take() {
+            // Nothing is ever sent, so the result is always an error.
+            let _ = previous.await;
+        }
+    }
+
+    /// Like `begin`, for a thread outside a runtime.
+    pub(super) fn begin_blocking(&mut self) {
+        if let Some(previous) = self.previous.take() {
+            let _ = previous.blocking_recv();
+        }
     }
 }
 

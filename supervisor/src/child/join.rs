@@ -14,7 +14,7 @@ use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure, Panic};
 
 use super::command::{ChildCommand, CommandSender};
-use super::incarnation::{IncarnationReporter, next_command};
+use super::incarnation::{IncarnationReporter, Turns, next_command};
 use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
 
@@ -25,6 +25,7 @@ pub(super) struct JoinKind<E> {
     child: ChildContext,
     spawner: Arc<Mutex<Spawner<E>>>,
     commands: CommandSender,
+    turns: Turns,
 }
 
 impl<E> JoinKind<E> {
@@ -33,6 +34,7 @@ impl<E> JoinKind<E> {
             child,
             spawner,
             commands: CommandSender::default(),
+            turns: Turns::default(),
         }
     }
 }
@@ -50,10 +52,12 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
         };
         let spawner = self.spawner.clone();
         let commands = self.commands.renew();
+        let mut turn = self.turns.take_next();
         let ChildContext {
             system, path: name, ..
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
+            turn.begin().await;
             let reason = run(&spawner, commands, &mut reporter).await;
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(spawner);

@@ -24,7 +24,7 @@ use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure};
 
 use super::command::{ChildCommand, CommandSender};
-use super::incarnation::{IncarnationReporter, next_command};
+use super::incarnation::{IncarnationReporter, Turns, next_command};
 use super::task::poll_caught;
 use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
@@ -40,6 +40,7 @@ pub(super) struct RactorKind {
     child: ChildContext,
     factory: Arc<Mutex<RactorFactory>>,
     commands: CommandSender,
+    turns: Turns,
     terms: Terms,
 }
 
@@ -53,6 +54,7 @@ impl RactorKind {
             child,
             factory,
             commands: CommandSender::default(),
+            turns: Turns::default(),
         }
     }
 
@@ -81,12 +83,14 @@ impl ChildKind for RactorKind {
             Err(error) => return reporter.report(ExitReason::Failed(error.into())),
         };
         let commands = self.commands.renew();
+        let mut turn = self.turns.take_next();
         let factory = self.factory.clone();
         let terms = self.terms.clone();
         let ChildContext {
             system, path: name, ..
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
+            turn.begin().await;
             let reason = run(&factory, commands, terms, &mut reporter).await;
             reporter.report(reason);
         });

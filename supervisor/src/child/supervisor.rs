@@ -67,6 +67,7 @@ impl ChildKind for SupervisorKind {
 
     fn retire(&mut self) {
         self.cell.core.locked().retire();
+        self.cell.end_if_never_started();
     }
 
     fn find(&self, path_below: &str) -> Option<Found> {

@@ -22,6 +22,7 @@ use treewarden_runtime::plumbing::log_drop_panic;
 use treewarden_runtime::{Dispatcher, ExitReason, Failure, Panic, System};
 
 use super::command::{ChildCommand, CommandSender};
+use super::incarnation::Turns;
 use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
 
@@ -174,6 +175,7 @@ pub(crate) struct TaskKind {
     factory: Arc<Mutex<TaskFactory>>,
     style: Style,
     commands: CommandSender,
+    turns: Turns,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
 }
 
@@ -184,6 +186,7 @@ impl TaskKind {
             factory,
             style,
             commands: CommandSender::default(),
+            turns: Turns::default(),
             last_exit: Arc::default(),
         }
     }
@@ -244,11 +247,13 @@ impl ChildKind for TaskKind {
         };
         let factory = self.factory.clone();
         let style = self.style;
+        let mut turn = self.turns.take_next();
         let ChildContext {
             system, path: name, ..
         } = &self.child;
 
         let task = async move {
+            turn.begin().await;
             let path = context.path().clone();
             let reason = {
                 // Pinned in place, because moving this large future into the scope would copy it.

@@ -179,7 +179,12 @@ fn delay_restarts(child: &mut Child, first: Duration, cap: Duration) {
         Some(was) => Backoff {
             first,
             cap,
-            reset_after: was.reset_after.max(cap.saturating_mul(2)),
+            // The default follows the cap. Another value is the program's choice.
+            reset_after: if was.reset_after == was.cap.saturating_mul(2) {
+                was.reset_after.max(cap.saturating_mul(2))
+            } else {
+                was.reset_after
+            },
             ..*was
         },
         None => Backoff::exponential(first, cap),

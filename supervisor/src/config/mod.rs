@@ -56,7 +56,8 @@
 //!
 //! A path is written as it appears in snapshots and logs: `[tree."/shop/payments"]`. A `*` matches
 //! any one name, as in `"/shop/payments/*"`. If several paths match, the one with the most literal
-//! names wins, and among those a variable overrides the file.
+//! names wins, and among those a variable overrides the file. [One-shot
+//! futures](crate::Tree::spawn_once) have no settings.
 //!
 //! # Environment variables
 //!

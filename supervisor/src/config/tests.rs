@@ -500,3 +500,29 @@ mailbox = 5                              # SHOP__TREE__SHOP__PAYMENTS__ANY__MAIL
     };
     assert_eq!(fields(&shown_again), fields(&shown));
 }
+
+#[tokio::test(start_paused = true)]
+async fn settings_apply_to_spawned_futures_and_override_their_handles() {
+    let toml = "[tree.\"/shop/sessions/sweeper\"]\nshutdown = \"20s\"";
+    let config = read(toml, &[]).expect("it is valid");
+    let tree = start(&config).await.expect("it starts");
+    let sessions = tree.supervisor("sessions").expect("it is there");
+    let sweeper = sessions.spawn("sweeper", std::future::pending::<()>);
+    let _sweeper = sweeper.shutdown(Shutdown::BrutalKill);
+    assert_eq!(tree.shutdown().await.took, Duration::from_secs(20));
+}
+
+#[tokio::test(start_paused = true)]
+async fn restart_delay_keeps_the_healthy_time_of_the_program() {
+    const SECOND: Duration = Duration::from_secs(1);
+
+    // Each run is long enough to count as healthy, so the limit is never reached.
+    let backoff = crate::Backoff::exponential(SECOND, 60 * SECOND);
+    let child = Child::future("poller", || sleep(10 * SECOND))
+        .backoff(backoff.reset_after(5 * SECOND).max_consecutive(1));
+    let config = read("[tree.\"/shop/poller\"]\nrestart_delay = \"2s\"", &[]);
+    let tree = Supervisor::one_for_one("shop").child(child);
+    let tree = tree.configured(&config.expect("it is valid"));
+    let tree = tree.start(&System::new("test")).await.expect("it starts");
+    assert!(timeout(100 * SECOND, tree.wait()).await.is_err());
+}

@@ -23,11 +23,9 @@ use super::inbox::Inbox;
 use super::turns::FairMutex;
 use crate::error::{CallError, StartError};
 use crate::events::occurrence;
-use crate::events::report::{ShutdownReport, TreeEvent};
+use crate::events::report::ShutdownReport;
 use crate::events::tree_log::TreeLog;
-use crate::machine::{
-    AdminError, Answer, ChildKey, Exceeded, Machine, Report, Request, Restart, Strategy,
-};
+use crate::machine::{AdminError, Answer, ChildKey, Machine, Request, Restart, Strategy};
 use crate::spawn::GracePeriod;
 use crate::spec::tuning::tuned;
 use crate::spec::{Child, Found, Supervisor};
@@ -249,7 +247,7 @@ impl SupervisorCell {
     }
 
     /// Reports that the supervisor has exited. No child is running at this point.
-    pub(crate) fn announce_end(&self, end: End) {
+    pub(crate) fn announce_end(&self, mut end: End) {
         *self.attachment.locked() = None;
         let reason = end.reason.clone();
         self.cancel_tokens();
@@ -257,9 +255,14 @@ impl SupervisorCell {
             // The exit must be announced even if a log subscriber panics.
             let _ = contain(|| self.log.repeats().summarize());
         }
-        self.log.end_shutdown(&self.path);
-        self.set_state(State::Ended(end));
-        let _ = contain(|| self.exits.send_replace(reason.clone()));
+        if self.log.end_shutdown(&self.path) && !self.is_root() {
+            // The log forgets the report of a subtree with its last reader, which may be this one.
+            let _reader = self.log.await_report(&self.path, false);
+            end.report = Some(Arc::new(
+                self.log.shutdown_report(&self.path, reason.clone()),
+            ));
+        }
+        self.publish_end(end);
         if self.is_root() {
             self.system
                 .emit_event(|| occurrence::tree_ended(&self.path, &reason));
@@ -275,19 +278,33 @@ impl SupervisorCell {
         }
     }
 
-    pub(crate) fn record(&self, event: TreeEvent, exceeded: Option<Exceeded>) {
-        if self.is_root()
-            && matches!(
-                event.report,
-                Report::LimitExceeded { .. } | Report::AutoShutdown { .. }
-            )
-        {
-            self.log.begin_shutdown(&self.path);
-            if matches!(event.report, Report::AutoShutdown { .. }) {
-                self.begin_grace_period();
-            }
+    /// Releases the callers that wait for the exit of a subtree which is removed before its start.
+    pub(crate) fn end_if_never_started(&self) {
+        if self.incarnation.load(Ordering::Relaxed) == 0 {
+            self.publish_end(End::of(ExitReason::Shutdown));
         }
-        self.log.record_with(event, exceeded);
+    }
+
+    fn publish_end(&self, end: End) {
+        let reason = end.reason.clone();
+        self.set_state(State::Ended(end));
+        let _ = contain(|| self.exits.send_replace(reason));
+    }
+
+    /// Starts the report of a shutdown that the exit of this child has caused. If the child is a
+    /// subtree, the problems of its own shutdown are part of that report.
+    pub(crate) fn begin_shutdown_after(&self, child: &ChildEntry) {
+        let cause = child.supervisor().and_then(|subtree| subtree.last_report());
+        self.log.begin_record(&self.path, cause.as_deref());
+        self.log.begin_shutdown(&self.path);
+    }
+
+    /// Returns the report of a subtree, until it starts again.
+    fn last_report(&self) -> Option<Arc<ShutdownReport>> {
+        match &*self.state.borrow() {
+            State::Ended(end) => end.report.clone(),
+            State::Starting | State::Running => None,
+        }
     }
 
     /// Makes the system unready because this supervisor has crashed, until it is restarted. A root
@@ -442,6 +459,10 @@ impl SupervisorCell {
         // A subtree that has never started has nothing to stop, and may never report an exit.
         if self.incarnation.load(Ordering::Relaxed) == 0 && !self.is_root() {
             return self.log.shutdown_report(&self.path, ExitReason::Shutdown);
+        }
+
+        if let Some(report) = self.last_report() {
+            return ShutdownReport::clone(&report);
         }
 
         let ended = self.ended();

@@ -24,6 +24,8 @@ pub(crate) enum Wait {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Requests {
     pub(crate) shutdown: Option<Shutdown>,
+    /// Whether the configuration has set the child's shutdown, which the handle then cannot change.
+    pub(crate) is_shutdown_configured: bool,
     pub(crate) is_aborted: bool,
     pub(crate) is_intake: bool,
 }

@@ -36,7 +36,7 @@ struct Above<'a> {
 impl Above<'_> {
     /// Returns how many crashes of a child of this supervisor end the whole tree.
     fn endures(&self, spec: &ChildSpec) -> Option<u64> {
-        if spec.restart == Restart::Temporary {
+        if spec.restart == Restart::Temporary || spec.stands_alone() {
             return None;
         }
         let mut crashes = Crashes::ONE;

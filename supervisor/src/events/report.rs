@@ -124,8 +124,8 @@ pub struct Stall {
 
 /// The result of a tree's shutdown.
 ///
-/// It lists only the stalls since the root began to shut down. An earlier stall, for example in the
-/// automatic shutdown of a nested supervisor, appears only in the log and the events.
+/// It covers the shutdown itself, the phases of its [plan](crate::ShutdownPlan), and the stop of a
+/// subtree whose exit has ended the tree. Earlier problems appear only in the log and the events.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ShutdownReport {
@@ -155,6 +155,17 @@ impl ShutdownReport {
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.stalled.is_empty() && self.ended_badly.is_empty() && self.unfinished.is_empty()
+    }
+
+    /// Returns whether the supervisor at this path has given up, crashed or was killed.
+    pub(crate) fn is_failure_of(&self, supervisor: &str) -> bool {
+        // With `Escalation::Shutdown`, the exit reason does not show that it gave up.
+        let is_own = |child: &str| {
+            child
+                .rsplit_once('/')
+                .is_some_and(|(parent, _)| parent == supervisor)
+        };
+        !self.reason.is_orderly() || self.gave_up.iter().any(|(child, _)| is_own(child))
     }
 }
 

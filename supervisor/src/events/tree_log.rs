@@ -40,10 +40,12 @@ struct Inner {
 }
 
 /// The record of a running or completed shutdown of a tree or subtree.
+#[derive(Default)]
 struct ShutdownRecord {
     /// The number of callers that wait for the report.
     readers: usize,
-    since: Instant,
+    /// When the supervisor began to stop. The phases of a plan come before that.
+    since: Option<Instant>,
     /// The duration, once the shutdown is complete.
     took: Option<Duration>,
     stalled: Vec<Stall>,
@@ -60,16 +62,11 @@ impl ShutdownRecord {
     fn note(&mut self, event: &TreeEvent) {
         match &event.report {
             // Intake that was killed at its deadline can miss a second one before it has exited.
-            Report::Stalled { .. } if self.overdue.contains_key(&event.path) => {}
-            Report::Stalled { waited, .. } => {
-                self.overdue.insert(event.path.clone(), self.stalled.len());
-                self.stalled.push(Stall {
-                    path: event.path.clone(),
-                    waited: *waited,
-                    handling: None,
-                    reason: None,
-                });
-            }
+            Report::Stalled { .. } | Report::Hung { .. }
+                if self.overdue.contains_key(&event.path) => {}
+            Report::Stalled { waited, .. } => self.begin_stall(&event.path, *waited),
+            // An abandoned child was killed at once, or before the shutdown.
+            Report::Hung { .. } => self.begin_stall(&event.path, Duration::ZERO),
             Report::StoppedBadly { reason, .. } => {
                 let had_stalled = self.end_stall(&event.path, reason, event.suspect.as_ref());
                 let ended_badly = (!had_stalled).then(|| (event.path.clone(), reason.clone()));
@@ -80,6 +77,16 @@ impl ShutdownRecord {
             }
             _ => {}
         }
+    }
+
+    fn begin_stall(&mut self, path: &Arc<str>, waited: Duration) {
+        self.overdue.insert(path.clone(), self.stalled.len());
+        self.stalled.push(Stall {
+            path: path.clone(),
+            waited,
+            handling: None,
+            reason: None,
+        });
     }
 
     /// Records the exit of a stalled child. Returns `false` if the child was not recorded as
@@ -174,29 +181,38 @@ impl TreeLog {
     /// Starts recording the shutdown of the supervisor at this path, whether or not it was
     /// requested. Later problems in its subtree go into the report.
     pub(crate) fn begin_shutdown(&self, path: &Arc<str>) {
+        self.begin_record(path, None);
+        if let Some(record) = self.0.shutdowns.locked().get_mut(path) {
+            record.since.get_or_insert_with(Instant::now);
+        }
+    }
+
+    /// Starts collecting problems for a shutdown that is about to begin, unless that has been done.
+    /// `cause` is the report of the subtree whose exit ends this supervisor.
+    pub(crate) fn begin_record(&self, path: &Arc<str>, cause: Option<&ShutdownReport>) {
         let mut shutdowns = self.0.shutdowns.locked();
         let is_over = |record: &ShutdownRecord| record.took.is_some();
         if shutdowns.get(path).is_none_or(is_over) {
-            let record = ShutdownRecord {
-                readers: 0,
-                since: Instant::now(),
-                took: None,
-                stalled: Vec::new(),
-                overdue: BTreeMap::new(),
-                ended_badly: Vec::new(),
-                gave_up: Vec::new(),
-                dropped: Vec::new(),
-                unfinished: Vec::new(),
-            };
+            let mut record = ShutdownRecord::default();
+            if let Some(cause) = cause {
+                record.stalled.clone_from(&cause.stalled);
+                record.ended_badly.clone_from(&cause.ended_badly);
+                record.dropped.clone_from(&cause.dropped);
+                record.unfinished.clone_from(&cause.unfinished);
+            }
             shutdowns.insert(path.clone(), record);
         }
     }
 
-    /// Records that the supervisor at this path has exited.
-    pub(crate) fn end_shutdown(&self, path: &Arc<str>) {
-        if let Some(record) = self.0.shutdowns.locked().get_mut(path) {
-            record.took.get_or_insert_with(|| record.since.elapsed());
-        }
+    /// Records that the supervisor at this path has exited. Returns whether it has a report.
+    pub(crate) fn end_shutdown(&self, path: &Arc<str>) -> bool {
+        let mut shutdowns = self.0.shutdowns.locked();
+        let Some(record) = shutdowns.get_mut(path) else {
+            return false;
+        };
+        let took = record.since.map(|since| since.elapsed());
+        record.took.get_or_insert(took.unwrap_or_default());
+        true
     }
 
     /// Registers a caller that waits for this shutdown's report. A root's report lives as long as
@@ -216,6 +232,9 @@ impl TreeLog {
         // Most events are irrelevant to a report, and take no lock.
         if let Report::Stalled {
             starting: false, ..
+        }
+        | Report::Hung {
+            abandoned: true, ..
         }
         | Report::StoppedBadly { .. }
         | Report::LimitExceeded { .. } = event.report

@@ -124,6 +124,8 @@ impl<H, R: Reason> Machine<H, R> {
         let key = self.find(target)?;
         match self.visit(key).map(|child| child.status()) {
             None => Err(AdminError::NotFound),
+            // This is intake that a shutdown has stopped. Its factory may have been dropped.
+            Some(Status::Stopped) if self.is_finished_with(key) => Err(AdminError::ShuttingDown),
             Some(Status::Stopped | Status::AwaitingGroup) => Ok(key),
             Some(Status::Restarting) => Err(AdminError::Restarting),
             Some(Status::Starting | Status::Running | Status::Stopping | Status::Ended) => {

@@ -90,7 +90,7 @@ impl ChildSpec {
         self.extras.as_ref().is_some_and(|extras| extras.leaves)
     }
 
-    fn stands_alone(&self) -> bool {
+    pub(crate) fn stands_alone(&self) -> bool {
         let extras = self.extras.as_ref();
         extras.is_some_and(|extras| extras.stands_alone)
     }
@@ -116,7 +116,7 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Returns whether this child is removed when it exits permanently.
-    pub(super) fn forgets(&self, key: ChildKey) -> bool {
+    pub(crate) fn forgets(&self, key: ChildKey) -> bool {
         let leaves = || self.children.get(key).is_some_and(|c| c.spec.leaves());
         self.flags.strategy == Strategy::Dynamic || leaves()
     }
@@ -128,7 +128,7 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Whether siblings are restarted when this child is.
-    pub(super) fn takes_siblings(&self, key: ChildKey) -> bool {
+    pub(crate) fn takes_siblings(&self, key: ChildKey) -> bool {
         self.flags.strategy.restarts_siblings() && !self.stands_alone(key)
     }
 }

@@ -7,7 +7,9 @@ use super::draining::DrainCommand;
 use super::settling::Settles;
 use super::stopping::Stopping;
 use super::supervisor::{Activity, AfterGroupStop};
-use super::{ChildKey, Command, ExitCause, Machine, Mark, Reason, Restart, Status, Strategy};
+use super::{
+    ChildKey, Command, ExitCause, ExitClass, Machine, Mark, Reason, Restart, Status, Strategy,
+};
 
 impl<H, R: Reason> Machine<H, R> {
     /// Stops the siblings that restart with `origin`, in reverse start order.
@@ -55,9 +57,9 @@ impl<H, R: Reason> Machine<H, R> {
             }
 
             // This is read before `stop`, which consumes an unhandled exit.
-            let had_just_ended = self
+            let unhandled_exit = self
                 .visit(key)
-                .is_some_and(|child| child.status() == Status::Ended);
+                .and_then(|child| child.ended_with.as_ref().map(R::class));
             // A temporary child is not restarted with the group.
             let restart_after = match self.visit(key).map(|child| child.spec.restart) {
                 Some(Restart::Temporary) => Restart::Temporary,
@@ -76,7 +78,9 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 // The child's unhandled exit counts as this stop. Its address and its queue are
                 // therefore treated like those of a sibling that was stopped.
-                Stopping::Done if had_just_ended => self.leave_in_group(key, now),
+                Stopping::Done if unhandled_exit.is_some() => {
+                    self.leave_in_group(key, unhandled_exit, now)
+                }
                 // The child was not running, but the group restart starts it anyway, as in OTP.
                 Stopping::Done => self.await_group(key, now),
             }
@@ -100,12 +104,19 @@ impl<H, R: Reason> Machine<H, R> {
         self.flags.strategy == Strategy::RestForOne && key == origin
     }
 
-    /// Handles the exit of a sibling that a group restart stopped.
-    pub(super) fn leave_in_group(&mut self, key: ChildKey, now: Duration) {
+    /// Handles the exit of a sibling that a group restart stopped. `exit` is `None` if the sibling
+    /// declined to start.
+    pub(super) fn leave_in_group(&mut self, key: ChildKey, exit: Option<ExitClass>, now: Duration) {
         // The child may have spawned more work while it was stopping.
         let child = self.children.get(key);
+        let leaves = child.is_some_and(|child| child.spec.leaves());
         if child.is_some_and(|child| child.spec.brings_work()) {
             self.command_drain(DrainCommand::DropWork);
+        }
+
+        // A spawned future that has returned on its own is done. A restart would repeat its work.
+        if leaves && exit == Some(ExitClass::Normal) {
+            return self.settle(key, Settles::Otherwise, now);
         }
 
         self.await_group(key, now);

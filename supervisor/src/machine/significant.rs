@@ -10,8 +10,8 @@
 /// `terminate_child` or by a group restart does not.
 ///
 /// The supervisor exits with the reason `Shutdown`, whichever reason the child had. The panic of a
-/// temporary significant child therefore ends the tree without an error. Make the child transient
-/// if a failure should be restarted, and escalated when it persists.
+/// temporary significant child therefore ends the tree without an error, as in OTP. Make the child
+/// transient if a failure should be restarted, and escalated when it persists.
 ///
 /// A nested supervisor is permanent by default, so its parent restarts it after an automatic
 /// shutdown. Make it transient to let it end.

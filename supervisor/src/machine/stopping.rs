@@ -35,6 +35,7 @@ impl<H, R: Reason> Machine<H, R> {
         };
         let shutdown = child.spec.shutdown;
         let status = child.status();
+        let is_killed_in_start = status == Status::Starting && child.is_start_overdue;
 
         // A long run resets the backoff, even though it ends with a stop.
         if matches!(status, Status::Running | Status::Ended) {
@@ -51,6 +52,7 @@ impl<H, R: Reason> Machine<H, R> {
                         self.set_deadline(DeadlinePurpose::Stop, after, now)
                     }
                     Shutdown::BrutalKill => self.expect_end_of_killed(now),
+                    Shutdown::Infinity if is_killed_in_start => self.expect_end_of_killed(now),
                     Shutdown::Infinity => {}
                 }
                 Stopping::Waits
@@ -59,6 +61,13 @@ impl<H, R: Reason> Machine<H, R> {
             // changed.
             Status::Stopping => {
                 self.tell_own_restart(key, restart_after);
+
+                // The child was reported as hung before this shutdown, which may now abandon it.
+                let has_no_deadline_left =
+                    self.deadline.is_none() && shutdown != Shutdown::Infinity;
+                if has_no_deadline_left && self.flags.abandon_hung {
+                    self.expect_end_of_killed(now);
+                }
                 Stopping::Waits
             }
             Status::Ended => {
@@ -153,13 +162,14 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// A child that had been told to stop has ended.
     pub(super) fn handle_stopped(&mut self, key: ChildKey, reason: R, now: Duration) {
-        if reason.class() == ExitClass::Failure
+        let class = reason.class();
+        if class == ExitClass::Failure
             && let Some(child) = self.visit(key)
         {
             child.record_failure(now, reason.clone());
         }
         self.report_stop(key, reason);
-        self.proceed_after_stop(key, now);
+        self.proceed_after_stop(key, Some(class), now);
     }
 
     /// A child that had been told to stop declined to start instead.
@@ -168,11 +178,11 @@ impl<H, R: Reason> Machine<H, R> {
         let id = child.spec.id.clone();
         let generation = child.generation;
         self.report(key, Report::Stopped { id, generation });
-        self.proceed_after_stop(key, now);
+        self.proceed_after_stop(key, None, now);
     }
 
     /// Marks a child as stopped after its exit, and resumes the activity that has waited for it.
-    fn proceed_after_stop(&mut self, key: ChildKey, now: Duration) {
+    fn proceed_after_stop(&mut self, key: ChildKey, exit: Option<ExitClass>, now: Duration) {
         self.children.set_status(key, Status::Stopped);
         self.close_address_if_last(key);
 
@@ -192,7 +202,7 @@ impl<H, R: Reason> Machine<H, R> {
                 self.clear_deadline();
                 // This is read first, because `leave_in_group` removes a temporary child.
                 let next = self.children.earlier(key);
-                self.leave_in_group(key, now);
+                self.leave_in_group(key, exit, now);
                 self.stop_group_from(next, origin, then, now);
             }
             Activity::TerminateForCall { call, child } if child == key => {

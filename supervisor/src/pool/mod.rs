@@ -172,7 +172,7 @@ impl Pool {
     ) -> Result<Workers<M>, LookupError> {
         let inner = resize::new_handle(&tree, |workers: Vec<ActorRef<M>>| {
             let router = self.router.build();
-            for worker in &workers {
+            for worker in workers.iter().filter(|worker| !worker.is_gone()) {
                 router.add(worker.clone());
             }
             Inner {
@@ -182,13 +182,15 @@ impl Pool {
                 workers: Mutex::new(workers),
             }
         })?;
-        Ok(Workers { inner })
+        Ok(Workers::new(inner))
     }
 }
 
 /// A handle to the workers of a running pool. Clones are cheap, and refer to the same workers.
 pub struct Workers<M> {
     inner: Arc<Inner<M>>,
+    /// The router of `inner`. Its clones keep `inner` alive, so that they follow every resize.
+    router: Router<M>,
 }
 
 struct Inner<M> {
@@ -200,10 +202,16 @@ struct Inner<M> {
 }
 
 impl<M: Send + 'static> Workers<M> {
-    /// Returns the pool's router. It stays the same across resizes and restarts.
+    fn new(inner: Arc<Inner<M>>) -> Self {
+        let router = inner.router.with_owner(inner.clone());
+        Workers { inner, router }
+    }
+
+    /// Returns the pool's router. It stays the same across resizes and restarts, and its clones may
+    /// outlive this handle.
     #[must_use]
     pub fn router(&self) -> &Router<M> {
-        &self.inner.router
+        &self.router
     }
 
     /// Returns the number of workers, excluding those that are draining, and temporary ones that
@@ -243,7 +251,8 @@ impl<M: Send + 'static> Workers<M> {
     /// [metrics](treewarden_runtime::System::metrics), and
     /// [actions](treewarden_runtime::System::actions) that resize the pool.
     ///
-    /// The registration lasts as long as this handle and its clones. Call this for only one handle.
+    /// The registration lasts as long as this handle, its clones and those of its router. Call this
+    /// for only one handle.
     /// A pool that [scales by load](Self::scale_by_load) continues to do so from the new size.
     #[must_use]
     pub fn register(self) -> Self {
@@ -397,6 +406,7 @@ impl<M> Clone for Workers<M> {
     fn clone(&self) -> Self {
         Workers {
             inner: self.inner.clone(),
+            router: self.router.clone(),
         }
     }
 }

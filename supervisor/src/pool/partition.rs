@@ -13,6 +13,7 @@ use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, RwLock};
 
+use treewarden_runtime::plumbing::guest::DetachedAddress;
 use treewarden_runtime::{ActorRef, LookupError};
 
 use super::resize::{self, Members, Resizer};
@@ -150,24 +151,39 @@ impl fmt::Debug for PartitionSupervisor {
     }
 }
 
-/// Returns all children of a supervisor whose IDs are consecutive numbers from 0. There must be at
-/// least one.
+/// Returns the specified children of a supervisor whose IDs are consecutive numbers from 0. A child
+/// that was removed keeps its place until the next resize, as an address that is gone.
 pub(crate) fn actors_by_number<M: Send + 'static>(
     tree: &Tree,
 ) -> Result<Vec<ActorRef<M>>, LookupError> {
     // Surplus children that are still draining, and children that a call has added, do not count.
     let core = tree.cell.core.locked();
-    let children = core.machine.children_in_start_order();
-    let specified = children.filter(|(_, child)| child.is_specified);
-    let count = specified
-        .filter(|(_, child)| child.spec().id.parse::<usize>().is_ok())
-        .count()
-        .max(1);
+    let count = core
+        .specified_ids()
+        .filter(|id| id.parse::<usize>().is_ok())
+        .count();
     drop(core);
 
-    (0..count)
-        .map(|number| tree.actor(&number.to_string()))
-        .collect()
+    if count == 0 {
+        return Err(LookupError::NotFound { name: "0".into() });
+    }
+
+    let member = |number: usize| {
+        let id = number.to_string();
+        let is_removed = || tree.cell.core.locked().find(&id).is_none();
+        match tree.actor(&id) {
+            Err(_) if is_removed() => Ok(gone_member(tree, &id)),
+            found => found,
+        }
+    };
+    (0..count).map(member).collect()
+}
+
+fn gone_member<M: Send + 'static>(tree: &Tree, name: &str) -> ActorRef<M> {
+    let id = DetachedAddress::<M>::new_id(tree.system());
+    let path = tree.cell.path_of(name);
+    // The address ends when it is dropped.
+    DetachedAddress::new(tree.system(), id, path).reference()
 }
 
 /// A handle to running partitions. Clones are cheap, and refer to the same partitions.

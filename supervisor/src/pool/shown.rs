@@ -16,14 +16,14 @@ pub(super) fn show<M: Send + 'static>(pool: &Arc<Inner<M>>) {
     pool.router.register_metrics(system, path.clone());
     let pool = Arc::downgrade(pool);
     system.actions().add(move || {
-        let now = Workers { inner: pool.upgrade()? }.count();
+        let now = Workers::new(pool.upgrade()?).count();
         let pool = pool.clone();
         let resize = move |order: ActionOrder| {
             let pool = pool.clone();
             async move {
                 let after = order.number(1, WORKERS_MAX)?;
                 let inner = pool.upgrade().ok_or_else(|| Failure::msg("the pool is gone"))?;
-                let workers = Workers { inner };
+                let workers = Workers::new(inner);
                 let before = workers.count();
                 workers.resize(after as usize).await?;
                 let after = counted(after, "worker", "workers");

@@ -66,7 +66,8 @@ pub(crate) fn begins(tree: &Tree) {
 /// - **On `SIGTERM` or Ctrl-C**, a start in progress is cancelled, and all trees that `start` has
 ///   started are stopped in reverse order. The exit code is 0.
 /// - **On another signal during the shutdown**, everything is killed. The exit code is 1.
-/// - **If the tree exits on its own**, the exit code is 0 for an orderly exit and 1 otherwise.
+/// - **If the tree exits on its own**, the exit code is 1 if it gave up, crashed or was killed,
+///   and 0 otherwise.
 ///
 /// A cluster node leaves its cluster after the trees have stopped, and keeps running until then even
 /// if the program drops it. That applies to each node that `start` starts, and to those that the
@@ -117,7 +118,7 @@ impl End {
             return 1 + u8::from(is_for_good(failure));
         }
         let mut reports = self.reports.iter();
-        let is_bad = self.is_killed || reports.any(|(_, report)| !report.reason.is_orderly());
+        let is_bad = self.is_killed || reports.any(|(path, report)| report.is_failure_of(path));
         is_bad.into()
     }
 }
@@ -138,7 +139,8 @@ impl fmt::Display for End {
 /// Whether the next start would fail in the same way.
 fn is_for_good(failure: &Failure) -> bool {
     let is_permanent = |reason: &ExitReason| match reason {
-        ExitReason::Failed(failure) => failure.is_permanent(),
+        // The failure of a subtree is the start error of one of its children.
+        ExitReason::Failed(failure) => failure.is_permanent() || is_for_good(failure),
         _ => false,
     };
     #[cfg(feature = "config")]
@@ -333,6 +335,25 @@ mod tests {
                 .contains("/app/crashes was restarted too often"),
             "{end}"
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn exit_code_of_a_failed_start_is_the_same_in_a_subtree() {
+        for (failure, code) in [(Failure::msg("later"), 1), (Failure::permanent("never"), 2)] {
+            let subtree = Supervisor::one_for_one("sub").child(fails(failure));
+            assert_eq!(run_with(subtree.into(), &[]).await.0.code(), code);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn giving_up_with_an_orderly_reason_is_a_failure_of_the_program() {
+        let start = async {
+            let tree = Supervisor::one_for_one("app").escalation(crate::Escalation::Shutdown);
+            let tree = tree.child(Child::future("ends", || sleep(Duration::from_secs(1))));
+            Ok(tree.start(&System::new("test")).await?)
+        };
+        let end = until_the_end(start, async || std::future::pending().await).await;
+        assert_eq!(end.code(), 1, "{end}");
     }
 
     #[tokio::test(start_paused = true)]

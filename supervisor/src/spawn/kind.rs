@@ -124,6 +124,15 @@ impl SpawnedKind {
         let start = move |cx: TaskContext| -> TaskFuture {
             // Otherwise a panic in `make` would be a failed start, which is not retried.
             cx.ready();
+
+            // The supervisor handles an abort only after the group restart that is under way.
+            if cx.incarnation() > 1 && shared.requests.locked().is_aborted {
+                return Box::pin(async move {
+                    cx.cancelled().await;
+                    Ok(())
+                });
+            }
+
             let future = (recipe.make.locked())(cx.clone());
 
             // The guard reports the future as dropped, unless the future completes.

@@ -303,6 +303,11 @@ impl Tree {
         extras.leaves = true;
         extras.stands_alone = true;
 
+        if let Some(tune) = self.cell.log.tune() {
+            tune.child(&self.cell.path_of(child.id()), &mut child);
+            control.requests.locked().is_shutdown_configured = child.spec.has_own_deadline();
+        }
+
         // If the supervisor has exited, the message and the child are dropped, and the handle
         // reports that.
         let _ = self.cell.post(Message::Spawn(Box::new(child)));
@@ -365,7 +370,11 @@ impl Spawned {
     pub fn shutdown(self, shutdown: Shutdown) -> Self {
         match &self.0 {
             Handle::Restarted { control, tree, .. } => {
-                tree.request(control, |requests| requests.shutdown = Some(shutdown));
+                tree.request(control, |requests| {
+                    if !requests.is_shutdown_configured {
+                        requests.shutdown = Some(shutdown);
+                    }
+                });
             }
             Handle::Once(shared) => shared.set_shutdown(shutdown),
         }

@@ -66,6 +66,9 @@ pub(super) struct Setting {
     /// The server of a connection. The setting of its handle takes precedence, and may arrive after
     /// the first connection.
     pub(super) server: Option<Arc<Control>>,
+    /// The token of a connection. A stop cancels it here, because its server may be gone.
+    #[cfg(feature = "server")]
+    pub(super) token: Option<tokio_util::sync::CancellationToken>,
 }
 
 impl Setting {
@@ -155,6 +158,17 @@ impl OneShot {
     /// Drops the future at its next await.
     pub(super) fn cut(&self, reason: ExitReason) {
         self.order(|state| state.cut = Some(reason));
+    }
+
+    fn cancel_token(&self) {
+        #[cfg(feature = "server")]
+        {
+            // The cancellation runs wakers, so the state is unlocked first.
+            let token = self.state.locked().setting.token.take();
+            if let Some(token) = token {
+                token.cancel();
+            }
+        }
     }
 
     pub(super) fn set_shutdown(&self, shutdown: Shutdown) {
@@ -283,6 +297,7 @@ struct Task {
 
 impl Task {
     fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<End> {
+        let is_stopped;
         let deadline = {
             let mut state = self.shared.state.locked();
             if let Some(reason) = state.cut.take() {
@@ -295,8 +310,14 @@ impl Task {
             if !known.is_some_and(|task| task.will_wake(cx.waker())) {
                 state.task = Some(cx.waker().clone());
             }
+            is_stopped = state.stopped_at.is_some();
             state.deadline()
         };
+
+        if is_stopped {
+            self.shared.cancel_token();
+        }
+
         let future = self.future.as_mut();
         let future = future.expect("a task is not polled after its end");
         let reason = match contain(|| future.as_mut().poll(cx)) {

@@ -222,24 +222,32 @@ impl<L: Listener> Server<L> {
         let runtime = runtime.as_ref().unwrap_or(&cell.work_runtime);
         let mut listener = self.listener.lock().await;
 
+        // The connections are asked to return when this loop is stopped, killed or crashes.
+        let stop_all = CancellationToken::new();
+        let guard = stop_all.clone().drop_guard();
+
         loop {
             let accepted = tokio::select! {
                 biased;
-                () = cx.cancelled() => None,
+                () = cx.cancelled() => return,
                 accepted = accept(&mut *listener, &cell, cx.path()) => accepted,
             };
             let Some(connection) = accepted else {
+                // The end of the listener is no reason to interrupt its connections.
+                guard.disarm();
                 return;
             };
 
             // The handler is called in the connection's task, so that its panic ends only that task.
             let handler = self.handler.clone();
-            let stop = cx.cancellation_token();
+            let stop = stop_all.child_token();
+            let token = stop.clone();
             let begin = move || {
                 let handler = handler;
                 (handler.locked())(connection, stop)
             };
-            self.start_connection(&cx, &cell, runtime, Box::pin(async move { begin().await }))
+            let future = Box::pin(async move { begin().await });
+            self.start_connection(&cx, &cell, runtime, future, token)
                 .await;
         }
     }
@@ -252,12 +260,14 @@ impl<L: Listener> Server<L> {
         cell: &Arc<SupervisorCell>,
         runtime: &Handle,
         future: TaskFuture,
+        token: CancellationToken,
     ) {
         loop {
             {
                 let core = cell.core.locked();
                 if !core.is_full() || cx.is_cancelled() {
-                    let setting = setting_of(&core, cell, cx.path()).unwrap_or_default();
+                    let mut setting = setting_of(&core, cell, cx.path()).unwrap_or_default();
+                    setting.token = Some(token);
                     let name = self.connection_name.clone().into();
                     once::start(
                         cell,
@@ -287,6 +297,7 @@ fn setting_of(core: &Core, cell: &SupervisorCell, path: &str) -> Option<Setting>
     Some(Setting {
         shutdown: server.spec().shutdown,
         server: server.handle().kind.spawned().cloned(),
+        token: None,
     })
 }
 

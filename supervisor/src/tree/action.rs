@@ -20,8 +20,10 @@ struct Facts {
     status: Status,
     role: ChildRole,
     restart: Restart,
-    /// Whether the child's supervisor is dynamic.
-    is_dynamic: bool,
+    /// Whether a stop removes the child, because it is dynamic or spawned.
+    is_forgotten: bool,
+    /// Whether a failure of the child restarts its siblings.
+    has_group: bool,
     /// The number of queued messages.
     queued: usize,
 }
@@ -46,7 +48,7 @@ impl Verb {
 /// Returns the available actions for a child, each with a description of its effect.
 fn offers(facts: Facts) -> Vec<(Verb, String)> {
     // A dynamic or temporary child is removed once it has stopped, so it cannot be started again.
-    let is_kept = !facts.is_dynamic && facts.restart != Restart::Temporary;
+    let is_kept = !facts.is_forgotten && facts.restart != Restart::Temporary;
     let with_whom = match facts.role {
         ChildRole::Supervisor => "it and its descendants",
         ChildRole::Worker => "it",
@@ -63,6 +65,14 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
     if facts.status == Status::Stopped {
         let start = (Verb::Start, format!("Starts {with_whom}."));
         return is_kept.then_some(start).into_iter().collect();
+    }
+
+    // A stop cancels the restart of the group, and a start would bring back only this child.
+    if facts.status == Status::Restarting && facts.has_group {
+        let stop = format!(
+            "Cancels the restart of {with_whom}, and of the siblings that wait for it. They stay stopped until each is started explicitly, or their supervisor restarts.{queue}"
+        );
+        return vec![(Verb::Stop, stop)];
     }
 
     let stop = if is_kept {
@@ -112,7 +122,8 @@ impl SupervisorCell {
             status: child.status(),
             role: child.spec().role,
             restart: child.spec().restart,
-            is_dynamic: core.is_dynamic(),
+            is_forgotten: core.machine.forgets(key),
+            has_group: core.machine.takes_siblings(key),
             queued: node.queued.unwrap_or(0),
         };
         Some((key, node.path, facts))
@@ -150,7 +161,8 @@ mod tests {
         status: Status::Running,
         role: ChildRole::Worker,
         restart: Restart::Permanent,
-        is_dynamic: false,
+        is_forgotten: false,
+        has_group: false,
         queued: 0,
     };
 
@@ -173,7 +185,7 @@ mod tests {
         };
         assert_eq!(verbs(temporary), ["stop"]);
         let dynamic = Facts {
-            is_dynamic: true,
+            is_forgotten: true,
             ..WORKER
         };
         assert_eq!(verbs(dynamic), ["stop"]);

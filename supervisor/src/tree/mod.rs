@@ -407,13 +407,8 @@ impl Tree {
             _ = signal => {}
         }
 
-        // With `Escalation::Shutdown`, the exit reason does not show that the tree gave up.
         let report = self.shutdown().await;
-        let gave_up = report
-            .gave_up
-            .iter()
-            .any(|(child, _)| self.cell.name_of_child(child).is_some());
-        if report.reason.is_orderly() && !gave_up {
+        if !report.is_failure_of(self.path()) {
             return Ok(report);
         }
         Err(TreeFailed {

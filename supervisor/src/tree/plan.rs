@@ -21,6 +21,7 @@ use treewarden_runtime::plumbing::{Contained, contain};
 use super::Tree;
 use crate::error::CallError;
 use crate::events::report::ShutdownReport;
+use crate::machine::Target;
 
 /// The runbook names this target, so it does not follow the path of the module.
 const LOG_TARGET: &str = "treewarden_supervisor::plan";
@@ -129,7 +130,15 @@ impl ShutdownPlan {
     /// This method is not cancel safe. Dropping the future cancels the current actions and skips
     /// the rest.
     pub async fn run(self, tree: &Tree) -> PlanReport {
-        tree.cell.begin_grace_period();
+        let cell = &tree.cell;
+        cell.begin_grace_period();
+
+        // A child that a phase stops may stall, and belongs in the report of the tree.
+        if !cell.has_ended() {
+            cell.log.begin_record(&cell.path, None);
+        }
+        let _reader = cell.log.await_report(&cell.path, cell.is_root());
+
         let mut phases = Vec::new();
         for phase in self.phases {
             phases.push(phase.run(tree).await);
@@ -215,7 +224,13 @@ async fn stop_child(tree: &Tree, path: &str) -> Outcome {
         Some((parent, id)) => (tree.supervisor(parent), id),
     };
     let stopped = match parent {
-        Ok(parent) => parent.terminate_child(id).await,
+        Ok(parent) => {
+            // A call identifies the child of a dynamic supervisor only by its key.
+            let key = parent.cell.core.locked().key_of(id);
+            parent
+                .terminate_child(key.map_or_else(|| Target::from(id), Target::Key))
+                .await
+        }
         Err(_) => Err(CallError::NotFound),
     };
     match stopped {

@@ -21,6 +21,8 @@ pub(super) struct Round {
     pub(super) may_be_started: bool,
     pub(super) may_be_terminated: bool,
     pub(super) was_terminated: bool,
+    /// Whether it was told to return. A group restart then reports a spawned future as stopped.
+    pub(super) may_have_returned: bool,
     /// One entry for each resize of a pool. The first has the size of a successful one.
     pub(super) resizes: Vec<Option<usize>>,
     has_started: bool,
@@ -282,6 +284,7 @@ fn judge_child(
     let may_have_stopped = has_ended
         || round.may_be_terminated
         || group_cancelled
+        || round.may_have_returned && !is_listed && matches!(node.kind, Kind::Spawned)
         || group_restarted && node.restart == Restart::Temporary
         || parent_restarted && !is_listed;
     let may_have_started = round.may_be_started

@@ -128,6 +128,9 @@ impl Operation {
         let tree = &world.tree;
         match self {
             Self::Exit(path, exit, next_start) => {
+                world.note(|facts| {
+                    facts.of(&path).may_have_returned |= matches!(exit, Exit::Normal)
+                });
                 let probe = world.probes.of(&path);
                 *probe.next_start.lock().unwrap() = next_start;
                 match tree.actor(&path) {

@@ -32,6 +32,7 @@ mod termination;
 
 use std::borrow::Cow;
 use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use tokio::process::Command;
@@ -42,7 +43,7 @@ pub use self::failure::{GroupKilled, ProcessFailed};
 use self::reaper::Reaper;
 use self::run::{Begin, run};
 use super::command::{ChildCommand, CommandSender};
-use super::incarnation::IncarnationReporter;
+use super::incarnation::{IncarnationReporter, Turns};
 use crate::machine::{Restart, Shutdown};
 use crate::spec::{ChildContext, ChildKind};
 
@@ -150,6 +151,9 @@ pub(super) struct ProcessKind {
     terms: (Restart, Shutdown),
     reaper: Option<Arc<Reaper>>,
     commands: CommandSender,
+    turns: Turns,
+    /// Whether the newest incarnation was asked to stop in order to be recycled.
+    is_recycled: Arc<AtomicBool>,
     /// The ID of the newest process, for display and memory measurement.
     id: Arc<Mutex<Option<u32>>>,
 }
@@ -162,6 +166,8 @@ impl ProcessKind {
             process,
             terms: Default::default(),
             commands: CommandSender::default(),
+            turns: Turns::default(),
+            is_recycled: Arc::default(),
             id: Arc::default(),
         }
     }
@@ -181,19 +187,23 @@ impl ChildKind for ProcessKind {
             Ok(runtime) => runtime,
             Err(error) => return reporter.report(ExitReason::Failed(error.into())),
         };
+        self.is_recycled = Arc::default();
         let begin = Begin {
             process: self.process.clone(),
             path: self.child.path.clone(),
             terms: self.terms,
             reaper: self.reaper.clone(),
             commands: self.commands.renew(),
+            is_recycled: self.is_recycled.clone(),
             id: self.id.clone(),
         };
         let id = self.id.clone();
+        let mut turn = self.turns.take_next();
         let ChildContext {
             system, path: name, ..
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
+            turn.begin().await;
             let reason = run(begin, &mut reporter).await;
             *id.locked() = None;
             reporter.report(reason);
@@ -206,6 +216,11 @@ impl ChildKind for ProcessKind {
 
     fn stop(&mut self) {
         self.commands.send(ChildCommand::Stop);
+    }
+
+    fn renew(&mut self) {
+        self.is_recycled.store(true, Ordering::SeqCst);
+        self.stop();
     }
 
     fn kill(&mut self) {

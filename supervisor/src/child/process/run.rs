@@ -3,6 +3,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::Stdio;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -37,6 +38,8 @@ pub(super) struct Begin {
     pub(super) terms: (Restart, Shutdown),
     pub(super) reaper: Option<Arc<Reaper>>,
     pub(super) commands: watch::Receiver<ChildCommand>,
+    /// Whether a stop command is for recycling.
+    pub(super) is_recycled: Arc<AtomicBool>,
     /// Holds the process ID while the process runs.
     pub(super) id: Arc<Mutex<Option<u32>>>,
 }
@@ -138,6 +141,9 @@ async fn follow(
             }
             () = group.gone(), if !leader_runs => break,
             command = next_command(&mut commands, termination.last_command()) => {
+                if begin.is_recycled.load(Ordering::SeqCst) {
+                    termination.note_recycling();
+                }
                 termination.handle_command(command)
             }
             () = at(termination.kill_at()) => Some(termination.handle_time_over()),

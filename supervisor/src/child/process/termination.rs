@@ -3,7 +3,8 @@
 //!
 //! A group receives `SIGTERM` once: on a stop command, or when its leader exits unprompted. It then
 //! has the child's [`Shutdown`] timeout to exit. After a stop command, the supervisor tracks that
-//! deadline and sends a kill command. Otherwise this state machine tracks it.
+//! deadline and sends a kill command. Otherwise this state machine tracks it, from the leader's
+//! exit. That includes recycling, for which the supervisor sets no deadline.
 
 use std::process::ExitStatus;
 
@@ -29,6 +30,7 @@ pub(super) struct Termination {
     shutdown: Shutdown,
     last_command: ChildCommand,
     was_asked: bool,
+    is_recycled: bool,
     /// The leader's exit status, and the command in effect when it exited.
     leader: Option<(ExitStatus, ChildCommand)>,
     kill_at: Option<Instant>,
@@ -41,6 +43,7 @@ impl Termination {
             shutdown,
             last_command: ChildCommand::Run,
             was_asked: false,
+            is_recycled: false,
             leader: None,
             kill_at: None,
         }
@@ -62,6 +65,20 @@ impl Termination {
         self.kill_at
     }
 
+    /// Records that the stop command is for recycling.
+    pub(super) fn note_recycling(&mut self) {
+        self.is_recycled = true;
+    }
+
+    /// Returns whether the supervisor kills the group if it takes too long.
+    fn is_timed_by_supervisor(&self) -> bool {
+        match self.last_command {
+            ChildCommand::Run => false,
+            ChildCommand::Stop => !self.is_recycled,
+            ChildCommand::Kill => true,
+        }
+    }
+
     /// Handles a command from the supervisor.
     pub(super) fn handle_command(&mut self, command: ChildCommand) -> Option<GroupSignal> {
         self.last_command = command;
@@ -79,7 +96,7 @@ impl Termination {
 
     /// Handles members of the group that outlived the leader.
     pub(super) fn handle_left_over(&mut self, now: Instant) -> Option<GroupSignal> {
-        if self.last_command != ChildCommand::Run {
+        if self.is_timed_by_supervisor() {
             return None;
         }
         match self.shutdown {
@@ -111,7 +128,7 @@ impl Termination {
             return ExitReason::Killed;
         };
         if let Some(killed) = killed
-            && self.last_command != ChildCommand::Run
+            && self.is_timed_by_supervisor()
         {
             return ExitReason::Failed(Failure::passed_on(GroupKilled { status, killed }));
         }

@@ -1,6 +1,7 @@
 //! Applies new settings and child specifications to a running supervisor.
 
 use std::collections::{HashMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use treewarden_base::sync::MutexExt;
@@ -16,6 +17,11 @@ use crate::spec::Supervisor;
 impl Core {
     /// Applies the pending changes, unless a child is being started or stopped.
     pub(super) fn make_changes(&mut self, cell: &SupervisorCell) {
+        // The machine will not be idle again, and may be waiting for the caller's own exit.
+        if self.machine.exit_cause().is_some() || self.machine.has_ended() {
+            return self.changes.clear();
+        }
+
         while self.machine.is_idle()
             && !self.has_commands_left
             && let Some((supervisor, reply)) = self.changes.pop_front()
@@ -113,6 +119,12 @@ impl Core {
         }
         let order: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
         self.machine.reorder(&order);
+    }
+
+    /// Returns the IDs of the supervisor's specification, including children that were removed.
+    pub(crate) fn specified_ids(&self) -> impl Iterator<Item = &Arc<str>> {
+        let initial = self.initial.iter().map(|(child, _)| child);
+        initial.chain(self.unreleased.values()).map(Child::id)
     }
 
     /// Returns the present child for each child of a new list.

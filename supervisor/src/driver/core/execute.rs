@@ -1,6 +1,7 @@
 //! Executes the machine's commands, and computes how a supervisor ends.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 
 use treewarden_runtime::host::{Life, Observer};
 use treewarden_runtime::plumbing::contain;
@@ -10,7 +11,7 @@ use super::{ChildEntry, Core, Message};
 use crate::driver::SupervisorCell;
 use crate::error::{GaveUp, StartError};
 use crate::events::occurrence::in_words;
-use crate::events::report::{TreeEvent, state_of};
+use crate::events::report::{ShutdownReport, TreeEvent, state_of};
 use crate::machine::{
     Answer, ChildKey, Command, DrainCommand, Escalation, ExitCause, Mark, Output, Report, Restart,
 };
@@ -266,6 +267,13 @@ impl Core {
             Report::StartFailed { .. } => self.blamed = Some((path.clone(), None)),
             Report::LimitExceeded { exceeded, .. } => {
                 self.blamed = Some((path.clone(), Some(exceeded)));
+                cell.begin_shutdown_after(entry);
+            }
+            Report::AutoShutdown { .. } => {
+                cell.begin_shutdown_after(entry);
+                if cell.is_root() {
+                    cell.begin_grace_period();
+                }
             }
             _ => {}
         }
@@ -281,7 +289,7 @@ impl Core {
             report,
             suspect,
         };
-        cell.record(event, exceeded);
+        cell.log.record_with(event, exceeded);
     }
 
     /// Returns how the supervisor ends, once the machine has commanded its exit and the one-shot
@@ -313,6 +321,7 @@ impl Core {
                 End {
                     reason: ExitReason::Failed(Failure::passed_on(error.clone())),
                     start_error: Some(error),
+                    report: None,
                 }
             }
             ExitCause::Escalated { id, limit, reason } => match self.machine.flags().escalation {
@@ -340,6 +349,8 @@ impl Core {
 pub(crate) struct End {
     pub(crate) reason: ExitReason,
     pub(crate) start_error: Option<StartError>,
+    /// The report of a subtree that has ended on its own or at the program's request.
+    pub(crate) report: Option<Arc<ShutdownReport>>,
 }
 
 impl End {
@@ -347,6 +358,7 @@ impl End {
         End {
             reason,
             start_error: None,
+            report: None,
         }
     }
 }

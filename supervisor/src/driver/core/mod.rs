@@ -19,7 +19,7 @@ pub(crate) mod one_shots;
 mod release;
 mod spawned;
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::Waker;
@@ -125,6 +125,9 @@ pub(crate) struct Core {
     pub(crate) outcomes: Totals,
     /// Pending calls in arrival order, which is usually also the order of their replies.
     calls: VecDeque<(CallId, Reply)>,
+    /// The IDs that calls have asked for since the machine was last idle. It has not admitted those
+    /// children yet, but a spawned child must not take their IDs.
+    requested_ids: HashSet<Arc<str>>,
     /// Changes that wait until the machine is idle.
     changes: VecDeque<(Box<Supervisor>, ChangeReply)>,
     calls_made: u64,
@@ -160,6 +163,7 @@ impl Core {
             removed_totals: RemovedTotals::default(),
             outcomes: Totals::default(),
             calls: VecDeque::new(),
+            requested_ids: HashSet::new(),
             changes: VecDeque::new(),
             calls_made: 0,
             has_commands_left: false,
@@ -196,6 +200,7 @@ impl Core {
         }
         cell.inbox.clear();
         self.calls.clear();
+        self.requested_ids.clear();
         self.changes.clear();
     }
 
@@ -467,7 +472,29 @@ impl Core {
             }
         };
 
+        self.note_requested_id(&event);
         self.machine.handle(event, self.epoch.elapsed());
+    }
+
+    /// Keeps `requested_ids` up to date. An idle machine has no queued calls.
+    fn note_requested_id(&mut self, event: &Event<ChildEntry, ExitReason>) {
+        if self.machine.is_idle() {
+            if !self.requested_ids.is_empty() {
+                self.requested_ids = HashSet::new();
+            }
+        } else if let Event::Call {
+            request: Request::StartChild { spec, .. },
+            ..
+        } = event
+            && !self.is_dynamic()
+        {
+            self.requested_ids.insert(spec.id.clone());
+        }
+    }
+
+    fn is_id_taken(&self, id: &str) -> bool {
+        let is_requested = !self.machine.is_idle() && self.requested_ids.contains(id);
+        is_requested || self.machine.child_by_id(id).is_some()
     }
 
     fn register(&mut self, reply: Reply) -> CallId {
@@ -494,7 +521,7 @@ impl Core {
         mut child: Child,
     ) -> Option<Request<ChildEntry>> {
         let name = child.spec.id.clone();
-        while self.machine.child_by_id(&child.spec.id).is_some() {
+        while self.is_id_taken(&child.spec.id) {
             child.spec.id = format!("{name}#{}", cell.next_number()).into();
         }
         // If building fails, the child's handle reports the failure.

@@ -105,6 +105,8 @@ pub use self::{
 #[doc = include_str!("../../../docs/routers.md")]
 pub struct Router<M> {
     inner: Arc<Inner<M>>,
+    /// What maintains the list of workers; see [`with_owner`](Self::with_owner).
+    owner: Option<Arc<dyn Send + Sync>>,
 }
 
 struct Inner<M> {
@@ -151,6 +153,7 @@ impl RouterBuilder {
     /// A router without workers.
     pub fn build<M: Send + 'static>(self) -> Router<M> {
         Router {
+            owner: None,
             inner: Arc::new(Inner {
                 balancer: Balancer::new(self.routing, self.ejection, self.seed),
                 workers: RwLock::new(Roster {
@@ -180,6 +183,17 @@ impl<M: Send + 'static> Router<M> {
     #[must_use]
     pub fn new(routing: Routing) -> Self {
         Router::builder(routing).build()
+    }
+
+    /// Returns a clone that keeps `owner` alive, as do its own clones. A pool uses this to go on
+    /// updating a router that outlives its handle.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_owner(&self, owner: Arc<dyn Send + Sync>) -> Self {
+        Self {
+            inner: self.inner.clone(),
+            owner: Some(owner),
+        }
     }
 
     /// Adds a worker, unless it is already there. Workers whose address has ended are removed
@@ -488,6 +502,7 @@ impl<M> Clone for Router<M> {
     fn clone(&self) -> Self {
         Self {
             inner: self.inner.clone(),
+            owner: self.owner.clone(),
         }
     }
 }

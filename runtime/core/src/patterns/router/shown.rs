@@ -16,6 +16,7 @@ impl<M: Send + 'static> Router<M> {
         let inner = Arc::downgrade(&self.inner);
         system.metrics().add(move || {
             let router = Router {
+                owner: None,
                 inner: inner.upgrade()?,
             };
             Some(vec![family(&name, router.balancer(), &router)])

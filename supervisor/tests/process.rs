@@ -1,0 +1,31 @@
+//! The recycling of an OS process. The other tests of processes are end-to-end tests.
+
+use std::time::Duration;
+
+use tokio::process::Command;
+use tokio::time::timeout;
+use treewarden_supervisor::{Child, Process, Recycle, Report, Shutdown, Supervisor};
+
+use crate::common::{next, system};
+
+#[tokio::test]
+async fn recycling_kills_the_processes_that_outlive_their_leader() {
+    let process = Process::new(|| {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", "(trap '' TERM; echo ready; exec sleep 600) & wait"]);
+        command
+    });
+    let child = Child::process("shell", process.ready_when(|line| line == "ready"))
+        .shutdown(Shutdown::Timeout(Duration::from_millis(100)))
+        .recycle(Recycle::new().age(Duration::from_secs(1)));
+
+    // With this intensity, the tree ends if the recycling counts as a failure.
+    let app = Supervisor::one_for_one("app").intensity(0, Duration::from_secs(1));
+    let tree = app.child(child).launch(&system()).unwrap();
+    let mut events = tree.events();
+    let is_replaced = |report: &Report<_>| matches!(report, Report::Started { generation: 2, .. });
+    let replaced = timeout(Duration::from_secs(20), next(&mut events, is_replaced)).await;
+
+    tree.shutdown().await;
+    replaced.expect("the process is replaced");
+}
