@@ -255,3 +255,36 @@ async fn dead_letters_with_long_ordering_keys_can_be_sent_again() {
     let dead = outbox.dead_letters(10).await.unwrap();
     assert_eq!(outbox.send_again(&dead).await.unwrap(), 5);
 }
+
+/// Each letter is a step: append an event, append nothing, or open the store again.
+#[tokio::test]
+async fn append_without_events_changes_nothing() {
+    for steps in ["ene", "nee", "enne", "eoneoe", "enoe", "eonoeoe", "nonoe"] {
+        let disk = SimulatedDisk::seeded(1);
+        let mut store = open_inline(&disk);
+        let mut last = 0;
+        for step in steps.chars() {
+            let journal = store.journal("cart");
+            let event = [NewEvent::new("added", 1, b"apples")];
+            if step == 'o' {
+                store.close().await.unwrap();
+                store = open_inline(&disk);
+            } else {
+                let events = &event[..usize::from(step == 'e')];
+                let appended = journal.append(Expected::At(last), events).await.unwrap();
+                last += events.len() as u64;
+                assert_eq!(appended.sequence, last, "{steps}");
+            }
+
+            for first in 1..=last {
+                let mut replay = store.journal("cart").replay(first..);
+                let mut found = Vec::new();
+                while let Some(events) = replay.next().await.expect(steps) {
+                    found.extend(events.iter().map(|event| event.sequence));
+                }
+                assert!(found.into_iter().eq(first..=last), "{steps}");
+            }
+        }
+        store.purge(Duration::ZERO).await.expect(steps);
+    }
+}

@@ -471,9 +471,10 @@ impl Cursor {
             // A valid checksum does not prove that the offset has led to the requested event.
             let entry = Entry::check(place, offset.into(), bytes).ok_or_else(damaged)?;
             let end = entry.sequence + u64::from(entry.count);
+            // An append without events has the sequence number of the event that follows it.
             let fits = entry.kind == Kind::Events
                 && entry.subject == self.journal
-                && (entry.sequence..end).contains(&self.next);
+                && (entry.sequence == self.next || (entry.sequence..end).contains(&self.next));
             if !fits {
                 return Err(damaged());
             }

@@ -217,7 +217,8 @@ impl Journal {
         self.numbers().map_or(1, |numbers| numbers.deleted + 1)
     }
 
-    /// Appends events atomically. See [`Appending`] for cancel safety.
+    /// Appends events atomically. Without events, it only checks `expected`. See [`Appending`] for
+    /// cancel safety.
     pub fn append(&self, expected: Expected, events: &[NewEvent<'_>]) -> Appending {
         self.submit(transaction::events_of(self, expected, events))
     }

@@ -515,6 +515,10 @@ impl Journal {
     /// Inserts a run in order. Where it overlaps other runs, it replaces their events, because it
     /// is a compaction copy of them and their segments will be retired.
     pub(crate) fn add_run(&mut self, run: Run) {
+        // The run of an append without events would break the order by which runs are searched.
+        if run.first == run.end {
+            return;
+        }
         self.last = self.last.max(run.end - 1);
 
         // The new run nearly always comes last.
