@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use treewarden_persistence::actor::{
     CodecError, Effects, EventSourced, PersistentChild, PersistentOptions, Snapshots, StateEffects,
-    StateStored, Stored,
+    StateStored, Stored, Whole,
 };
 use treewarden_persistence::standby::{Source, StoreReplica};
 use treewarden_persistence::storage::{Fault, Operation, SimulatedDisk};
@@ -451,6 +451,67 @@ async fn snapshot_is_saved_after_a_size_or_time_threshold() {
     assert_eq!(snapshots_by(by_size).await, [0, 2, 2, 4, 4]);
     let by_time = Snapshots::every(1000).or_after(Duration::from_millis(1500));
     assert_eq!(snapshots_by(by_time).await, [0, 0, 3, 3, 5]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn actor_without_events_saves_no_snapshot() {
+    let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
+    let by_time = Snapshots::every(1000).or_after(Duration::from_secs(1));
+    let options = PersistentOptions::new().snapshots(by_time);
+    let actor = System::new("test").spawn(options.actor(Numbers, &journal));
+    for _ in 0..3 {
+        assert_eq!(actor.ask(Msg::Total).await, Ok(0));
+        tokio::time::sleep(Duration::from_secs(2)).await;
+    }
+    assert_eq!(journal.store().stats().journals, 0);
+}
+
+/// Releases up to 0.1.6 have saved such snapshots.
+#[tokio::test(start_paused = true)]
+async fn actor_recovers_beside_a_snapshot_before_the_first_event() {
+    for payload in [&[0; 8][..], b"unreadable"] {
+        let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
+        let snapshot = NewEvent::new("total", 1, payload);
+        journal.save_snapshot(0, snapshot).await.unwrap();
+        let event = [NewEvent::new("added", 1, &[1])];
+        journal.append(Expected::At(0), &event).await.unwrap();
+
+        let options = PersistentOptions::new().snapshots(Snapshots::every(1000));
+        let actor = System::new("test").spawn(options.actor(Numbers, &journal));
+        assert_eq!(actor.ask(Msg::Total).await, Ok(10));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn recovered_events_count_toward_the_size_threshold() {
+    let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
+    let options = PersistentOptions::new().snapshots(Snapshots::every(1000).or_after_bytes(16));
+    let mut newest = Vec::new();
+    for _ in 0..5 {
+        let factory = |_init| async { Ok(Numbers) };
+        let tree = start(vec![options.clone().child("numbers", &journal, factory)]).await;
+        find(&tree).ask(|reply| Msg::Add(1, reply)).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        tree.shutdown().await;
+        let snapshot = journal.snapshot(u64::MAX).await.unwrap();
+        newest.push(snapshot.map_or(0, |snapshot| snapshot.sequence));
+    }
+    assert_eq!(newest, [0, 2, 2, 4, 4]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn state_stored_actor_with_a_snapshot_policy_recovers() {
+    let journal = open(&SimulatedDisk::seeded(1)).await.journal("numbers");
+    let options = PersistentOptions::whole().snapshots(Snapshots::every(1));
+    for n in 0..2 {
+        let factory = |_init| async { Ok(Whole(Last)) };
+        let tree = start(vec![options.clone().child("numbers", &journal, factory)]).await;
+        assert_eq!(find(&tree).ask(Msg::Total).await, Ok(n));
+        let stored = find(&tree).ask(|reply| Msg::Add(n + 1, reply)).await;
+        assert_eq!(stored, Ok(n + 1));
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        tree.shutdown().await;
+    }
 }
 
 #[tokio::test(start_paused = true)]

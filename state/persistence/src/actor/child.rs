@@ -98,7 +98,7 @@ impl<A: EventSourced> PersistentOptions<A> {
         }
     }
 
-    /// Sets when snapshots are saved.
+    /// Sets when snapshots are saved. A [`StateStored`] actor saves none.
     pub fn snapshots(mut self, snapshots: Snapshots<A::State>) -> Self {
         self.snapshots = snapshots;
         self

@@ -69,7 +69,7 @@ impl<A: EventSourced> Persistent<A> {
             last: 0,
             applied_bytes: 0,
             pipeline: None,
-            since_snapshot: SinceSnapshot::new(0),
+            since_snapshot: SinceSnapshot::new(0, 0),
             options,
         }
     }
@@ -160,7 +160,8 @@ impl<A: EventSourced> Persistent<A> {
             self.state = A::State::default();
             self.last = 0;
             self.applied_bytes = 0;
-        } else {
+        } else if !self.options.is_whole {
+            // A snapshot would replace a stored state, and make its journal an event-sourced one.
             let snapshots = &self.options.snapshots;
             let snapshot = self.since_snapshot.count_events(
                 snapshots,
@@ -332,7 +333,7 @@ impl<A: EventSourced> Persistent<A> {
             recovered => recovered?,
         };
         self.applied_bytes = recovered.bytes;
-        self.since_snapshot = SinceSnapshot::new(recovered.replayed);
+        self.since_snapshot = SinceSnapshot::new(recovered.replayed, recovered.replayed_bytes);
         self.state = recovered.state;
         self.last = recovered.last;
         let mut effects = Effects::new(host, self.journal.store());

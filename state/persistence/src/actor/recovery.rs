@@ -93,6 +93,8 @@ pub(super) struct Recovered<S> {
     pub(super) last: u64,
     /// The number of events that were replayed.
     pub(super) replayed: u64,
+    /// The size of their payloads.
+    pub(super) replayed_bytes: usize,
     /// The size of the payloads that were read.
     pub(super) bytes: usize,
 }
@@ -246,6 +248,7 @@ async fn replay<A: EventSourced>(
         state,
         last,
         replayed: last - from.last,
+        replayed_bytes: bytes - from.bytes,
         bytes,
     })
 }

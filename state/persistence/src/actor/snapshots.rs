@@ -155,13 +155,14 @@ impl<S: Default> Snapshots<S> {
         journal: &Journal,
     ) -> Result<(Recovered<S>, Option<String>), ReadError> {
         // Each snapshot that is unusable lowers this bound, so the next read finds an older one.
-        let mut up_to = u64::MAX;
+        let mut up_to = Some(u64::MAX);
         // A policy that saves no snapshots has no codec, and ignores the existing ones.
         while let Some(codec) = &self.codec
-            && let Some(snapshot) = journal.intact_snapshot(up_to).await?
+            && let Some(at_most) = up_to
+            && let Some(snapshot) = journal.intact_snapshot(at_most).await?
         {
             let sequence = snapshot.sequence;
-            up_to = sequence - 1;
+            up_to = sequence.checked_sub(1);
             // `discard_before_version` has asked for this, so there is no warning.
             if snapshot.version < self.version_min {
                 continue;
@@ -175,6 +176,7 @@ impl<S: Default> Snapshots<S> {
                         state,
                         last: sequence,
                         replayed: 0,
+                        replayed_bytes: 0,
                         bytes: snapshot.payload.len(),
                     };
                     return Ok((recovered, missing));
@@ -209,11 +211,11 @@ struct SaveStatus {
 }
 
 impl SinceSnapshot {
-    /// Creates the counters for an actor that has replayed `events` events.
-    pub(super) fn new(events: u64) -> Self {
+    /// Creates the counters for an actor that has replayed `events` events with `bytes` in total.
+    pub(super) fn new(events: u64, bytes: usize) -> Self {
         Self {
             events,
-            bytes: 0,
+            bytes: bytes as u64,
             begun: Instant::now(),
             is_saving: None,
         }
@@ -258,7 +260,8 @@ impl SinceSnapshot {
         let is_due = self.events >= snapshots.events
             || self.bytes >= snapshots.bytes
             || (snapshots.time < Duration::MAX && self.begun.elapsed() >= snapshots.time);
-        if !is_due {
+        // Time also passes for an actor that is only read, which has nothing new to save.
+        if !is_due || self.events == 0 {
             return None;
         }
 
