@@ -35,8 +35,6 @@ pub(super) struct Inner {
     /// The journal of dead letters.
     pub(super) dead: Journal,
     pub(super) backlog: Mutex<Option<Backlog>>,
-    /// Held by the sender.
-    pub(super) sending: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl<T: Stored> Outbox<T> {
@@ -54,7 +52,6 @@ impl<T: Stored> Outbox<T> {
             letters,
             dead,
             backlog: Mutex::default(),
-            sending: Arc::default(),
         };
         Self {
             inner: Arc::new(inner),

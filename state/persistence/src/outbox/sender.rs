@@ -9,7 +9,6 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::OwnedMutexGuard;
 use tokio::task::{Id, JoinError, JoinSet};
 use tokio::time::{Instant, sleep_until};
 use treewarden_base::sync::MutexExt;
@@ -28,7 +27,7 @@ use super::queue::{AfterFailure, Queue};
 use super::record::{DONE, Letter, QUEUED, TRIED, VERSION, numbers, time, unreadable};
 use crate::actor::Stored;
 use crate::common::varint;
-use crate::{AppendError, Appending, Event, Replay};
+use crate::{AppendError, Appending, Event, Journal, Replay};
 
 /// The pause for an open breaker that does not provide a retry delay.
 const HELD_BACK: Duration = Duration::from_secs(1);
@@ -60,7 +59,32 @@ pub(super) struct Sender<T, F> {
     /// The number of letters that have become dead letters.
     died: u64,
     reported: Arc<Reported>,
-    _only: OwnedMutexGuard<()>,
+    _only: OnlySender,
+}
+
+/// Reserves an outbox for one sender, because two would both deliver each letter. The store has the
+/// reservation, so it covers all handles with the outbox's name.
+struct OnlySender(Journal);
+
+impl OnlySender {
+    fn reserve(letters: &Journal) -> Result<Self, HasSender> {
+        let name = letters.name();
+        let senders = letters.store().inner.users.add::<Self>(name);
+        let senders = senders.map_err(|_| HasSender(name.clone()))?;
+
+        // A sender that is refused has been counted too, and dropping this value undoes that.
+        let reserved = Self(letters.clone());
+        if senders > 1 {
+            return Err(HasSender(name.clone()));
+        }
+        Ok(reserved)
+    }
+}
+
+impl Drop for OnlySender {
+    fn drop(&mut self) {
+        self.0.store().inner.users.remove(self.0.name());
+    }
 }
 
 impl<T, F, Fut> Sender<T, F>
@@ -77,10 +101,7 @@ where
         context: TaskContext,
     ) -> Result<(), Failure> {
         let inner = outbox.inner.clone();
-        // The lock is held for the life of the sender, because two senders would both deliver each
-        // letter.
-        let only = inner.sending.clone().try_lock_owned();
-        let only = only.map_err(|_| HasSender(inner.letters.name().clone()))?;
+        let only = OnlySender::reserve(&inner.letters)?;
 
         // An earlier incarnation may have appends in flight, so wait for their outcome first. The
         // empty transaction is queued behind them, so it completes after them.

@@ -568,6 +568,24 @@ async fn second_sender_and_unencodable_message_are_refused() {
     tree.shutdown().await;
 }
 
+#[tokio::test(start_paused = true)]
+async fn second_sender_is_refused_through_another_handle_too() {
+    let store = open(&SimulatedDisk::seeded(1)).await;
+    let receiver = Receiver::new();
+    let sender = || receiver.sender(&Outbox::new(&store, "numbers"));
+    let tree = start(vec![sender()]).await;
+    let second = Supervisor::one_for_one("other").child(sender());
+    let second = second.start(&System::new("test")).await;
+
+    send(&Outbox::new(&store, "numbers"), [1]).await;
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(receiver.numbers(), [1]);
+    assert!(second.is_err());
+
+    tree.shutdown().await;
+    start(vec![sender()]).await.shutdown().await;
+}
+
 /// Deliveries fail, are delayed and panic, and the power is cut. Every queued message must still be
 /// delivered with its key, and in order.
 #[test]
