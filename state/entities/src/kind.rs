@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use treewarden_base::duration::capped;
 use treewarden_base::lease::Token;
 use treewarden_runtime::{Failure, Init};
 use treewarden_supervisor::{Child, PartitionSupervisor, Shutdown};
@@ -149,6 +150,7 @@ impl<E: Entity> Kind<E> {
     ///
     /// [`TellError::Stopped`]: treewarden_runtime::TellError::Stopped
     pub fn failures_max(mut self, failures: u32, within: Duration) -> Self {
+        let within = capped(within);
         self.config.failures = FailureLimit { failures, within };
         self
     }

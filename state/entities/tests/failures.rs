@@ -77,3 +77,14 @@ async fn failed_start_is_retried_while_messages_wait() {
     let expected = ["1 starts", "1 starts", "1 starts", "1 notes 6"];
     assert_eq!(puppets.log.lines(), expected);
 }
+
+#[tokio::test(start_paused = true)]
+async fn entity_that_is_down_forever_does_not_affect_its_host() {
+    let puppets = puppets(|kind| kind.hosts(1).failures_max(0, Duration::MAX)).await;
+    puppets.note(2, 0).await;
+    puppets.entities.tell(&1, Msg::Fail).await.unwrap();
+    sleep(Duration::from_secs(60)).await;
+    assert_eq!(puppets.count(2).await, 1, "it has kept its state");
+    let told = puppets.entities.tell(&1, Msg::Note(1)).await;
+    assert!(matches!(told, Err(TellError::Stopped(_))));
+}

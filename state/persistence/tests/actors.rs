@@ -612,3 +612,11 @@ async fn no_run_of_failed_reads_makes_a_recovery_fail_permanently() {
         }
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn recoveries_can_be_unlimited() {
+    let options = StoreOptions::new().inline().recoveries(usize::MAX);
+    let store = options.open(SimulatedDisk::seeded(1).storage()).await;
+    let tree = start(vec![numbers(&store.unwrap())]).await;
+    assert_eq!(find(&tree).ask(Msg::Total).await, Ok(0));
+}

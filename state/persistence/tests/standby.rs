@@ -578,3 +578,20 @@ async fn replica_that_lost_a_file_takes_over_only_after_refetching_it() {
         (0..120).collect::<Vec<_>>()
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn source_waits_for_entries_without_a_timeout() {
+    let store = open(&SimulatedDisk::seeded(1), StoreOptions::new()).await;
+    let source = Source::new(&store);
+    let mut copy = StoreReplica::open(SimulatedDisk::seeded(2).storage()).unwrap();
+    follow(&mut copy, &source).await.unwrap();
+
+    let ask = copy.ask();
+    let later = async {
+        tokio::time::sleep(Duration::from_secs(3600)).await;
+        append(&store.journal("a"), 1).await.unwrap();
+    };
+    let (answer, ()) = tokio::join!(source.answer(&ask, Duration::MAX), later);
+    copy.take(&answer.unwrap()).unwrap();
+    assert_eq!(copy.position(), store.position());
+}

@@ -9,6 +9,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use tokio::time::{Instant, timeout_at};
+use treewarden_base::duration::capped;
 
 use super::StandbyError;
 use super::message::{Answer, Ask, At, Next};
@@ -85,7 +86,7 @@ impl Source {
     pub async fn answer(&self, ask: &[u8], timeout: Duration) -> Result<Vec<u8>, StandbyError> {
         let ask = Arc::new(Ask::decode(ask)?);
         let synced = ask.synced;
-        let deadline = Instant::now() + timeout;
+        let deadline = Instant::now() + capped(timeout);
         let mut written = self.store()?.written();
         loop {
             let position = *written.borrow_and_update();

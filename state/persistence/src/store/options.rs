@@ -95,7 +95,7 @@ impl StoreOptions {
     /// Sets how many actors may read their state or events from this store at once. The others wait
     /// in order. The default is 32.
     pub fn recoveries(mut self, at_once: usize) -> Self {
-        self.recoveries = at_once.max(1);
+        self.recoveries = at_once.clamp(1, Semaphore::MAX_PERMITS);
         self
     }
 
