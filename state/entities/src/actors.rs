@@ -63,8 +63,9 @@ impl<K: Key, A: Actor> Kind<WholeActor<K, A>> {
     /// streams or tasks. An active entity of this type uses as much memory as an actor, which is
     /// several hundred bytes more than a plain entity.
     ///
-    /// The entity is not passivated while its actor is in a handler, has a timer or has stashed
-    /// messages. If the actor stops itself, the entity stays passivated until its next message.
+    /// The entity is not passivated while its actor is in a handler, has a timer, or has queued or
+    /// stashed messages. If the actor stops itself, the entity stays passivated until its next
+    /// message.
     ///
     /// ```
     /// use treewarden_entities::Kind;
@@ -209,8 +210,12 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         let Stage::Running(running) = &self.stage else {
             return false;
         };
-        // The timers of a persistent actor survive passivation.
-        running.activity.is_busy() || self.recipe.driver.is_none() && running.host.has_timers()
+        // A forwarded message may yet set a timer, be stashed or crash the actor, none of which a
+        // stopping actor survives. The mailbox is checked first, because a message leaves it before
+        // its handler starts. The timers of a persistent actor do not keep it active.
+        running.host.queue_depth() > 0
+            || running.activity.is_busy()
+            || self.recipe.driver.is_none() && running.host.has_timers()
     }
 
     fn memory(&self) -> usize {

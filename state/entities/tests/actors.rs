@@ -86,6 +86,27 @@ async fn actor_is_passivated_only_after_its_timer_has_fired() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn actor_is_not_evicted_before_it_has_handled_its_mailbox() {
+    let histories = [
+        vec![Msg::SendAfter(SECOND, 5)],
+        vec![Msg::Fail, Msg::Note(5)],
+    ];
+    for messages in histories {
+        let log = Log::default();
+        let (entities, child) = players(&log).hosts(1).active_max(1).child();
+        let players = start(log, entities, child).await;
+        // The busy entity leaves only the new one for the eviction.
+        let _never = players.hold(1).await;
+        for message in messages {
+            players.entities.tell(&2, message).await.unwrap();
+        }
+        sleep(10 * SECOND).await;
+        assert_eq!(players.log.take(), ["1 waits", "2 notes 5"]);
+        assert_eq!(players.figure("entities_awake"), 1.0);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn queued_messages_are_handed_off_even_if_the_handler_hangs() {
     let (players, others) = movable().await;
     let _never = players.hold(1).await;
