@@ -179,7 +179,8 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
             Stage::Stopped => true,
             Stage::Light(light) => self.recipe.driver().is_outdated(light.actor()),
             Stage::Running(running) => {
-                self.recipe.driver.is_some() && running.restarter.has_ended_in_outage()
+                running.restarter.is_downtime_over()
+                    || self.recipe.driver.is_some() && running.restarter.has_ended_in_outage()
             }
         }
     }

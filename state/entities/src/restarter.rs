@@ -6,7 +6,7 @@
 //! would stop in the same way.
 
 use std::sync::atomic::{AtomicBool, Ordering, fence};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use tokio::runtime::Handle;
@@ -67,6 +67,8 @@ pub(crate) struct Restarter {
     pub(crate) phase: watch::Sender<Phase>,
     system: System,
     failures: Mutex<Failures>,
+    /// Set when the actor has failed too often. After this time, it gets another chance.
+    down_until: OnceLock<Instant>,
     /// Whether the entity is stopping, so that crashes are final.
     is_stopping: AtomicBool,
     /// Mirrors [`Phase::Dormant`], so that a message needs no lock.
@@ -90,6 +92,7 @@ impl Restarter {
             phase: watch::Sender::new(phase),
             system,
             failures: Mutex::new(failures),
+            down_until: OnceLock::new(),
             is_stopping: AtomicBool::new(false),
             is_dormant: AtomicBool::new(false),
             on_self_stop: Box::new(on_self_stop),
@@ -109,6 +112,12 @@ impl Restarter {
     /// Returns whether the actor is no longer restarted because of a storage outage.
     pub(crate) fn has_ended_in_outage(&self) -> bool {
         matches!(&*self.phase.borrow(), Phase::Over(reason) if is_outage(reason))
+    }
+
+    /// Returns whether the actor has failed too often, and those failures no longer count.
+    pub(crate) fn is_downtime_over(&self) -> bool {
+        let down_until = self.down_until.get();
+        down_until.is_some_and(|until| Instant::now() >= *until)
     }
 
     #[inline]
@@ -194,7 +203,10 @@ impl Restarter {
                     }),
                 );
             }
-            Recovery::Down(_) => self.give_up(host, reason),
+            Recovery::Down(time) => {
+                self.down_until.get_or_init(|| Instant::now() + time);
+                self.give_up(host, reason);
+            }
         }
     }
 }

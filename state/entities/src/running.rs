@@ -219,16 +219,16 @@ impl<M: Send + 'static> Running<M> {
                 "the mailbox of the actor rejected the message",
             )),
             Err(TellError::Stopped(msg) | TellError::Gone(msg)) => {
+                let mut travelling = Travelling::default();
+                travelling.is_request = is_request;
+                let reason = DeadLetterReason::Stopped;
+                guest::discard(cx.system(), || cx.path(), msg, travelling, reason);
+
                 let phase = self.phase.borrow().clone();
                 match phase {
                     // An orderly end is not a failure. The entity stops too, and its next message
                     // activates it again.
                     Phase::Over(ExitReason::Normal) => {
-                        let path = || cx.path();
-                        let reason = DeadLetterReason::Stopped;
-                        let mut travelling = Travelling::default();
-                        travelling.is_request = is_request;
-                        guest::discard(cx.system(), path, msg, travelling, reason);
                         cx.stop();
                         Ok(())
                     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::time::{Instant, sleep};
 use treewarden_base::lease::Token;
 use treewarden_entities::{Kind, ShardId, WholeActor};
-use treewarden_runtime::{Actor, Context, Failure, MessageContext, Receipt};
+use treewarden_runtime::{Actor, Context, DeadLetterReason, Failure, MessageContext, Receipt};
 
 use crate::common::{Log, Msg, Puppets, SECOND, start};
 use crate::shards::Others;
@@ -136,4 +136,46 @@ async fn sharded_actor_continues_and_reports_receipts_for_any_outcome() {
     players.count(1).await;
     let expected = ["fails: false", "1 notes 6", "1 notes 5", "stashed: true"];
     assert_eq!(players.log.take(), expected);
+}
+
+/// Starts players, and crashes the first one once more than its limit allows.
+async fn crashed_too_often() -> Puppets {
+    let log = Log::default();
+    let (entities, child) = players(&log).child();
+    let players = start(log, entities, child).await;
+    for _ in 0..6 {
+        players.entities.tell(&1, Msg::Fail).await.unwrap();
+    }
+    sleep(SECOND).await;
+    players
+}
+
+#[tokio::test(start_paused = true)]
+async fn actor_that_crashed_too_often_starts_again_after_the_period() {
+    let players = crashed_too_often().await;
+    sleep(60 * SECOND).await;
+    players.note(1, 5).await;
+    sleep(SECOND).await;
+    assert_eq!(players.log.take(), ["1 notes 5"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn message_for_an_actor_that_crashed_too_often_is_a_dead_letter() {
+    let players = crashed_too_often().await;
+    players.note(1, 5).await;
+    sleep(SECOND).await;
+    let dead_letters = players.system.dead_letters();
+    assert_eq!(dead_letters.count(DeadLetterReason::Stopped), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn actor_that_crashed_too_often_with_a_backlog_is_passivated() {
+    let log = Log::default();
+    let (entities, child) = players(&log).idle_after(SECOND).child();
+    let players = start(log, entities, child).await;
+    for _ in 0..20 {
+        players.entities.tell(&1, Msg::Fail).await.unwrap();
+    }
+    sleep(10 * SECOND).await;
+    assert_eq!(players.figure("entities_awake"), 0.0);
 }
