@@ -240,10 +240,24 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         message: M,
         context: Option<MessageContext>,
     ) -> Tell<'_, K, M> {
+        // The gate of any entity closes the fast path of its host, but must not delay this message.
+        let shared_host = self.inner.shared_host(hash);
+        if self.inner.is_here(hash)
+            && let Some(host) = shared_host.host.get()
+            && shared_host.gates.try_pass(hash).is_ok()
+        {
+            let command = HostMessage::envelope(hash, key.clone(), message);
+            let tell = match context {
+                Some(context) => host.tell_with(command, context),
+                None => host.tell(command),
+            };
+            return Tell::direct(tell, &self.inner, hash);
+        }
+
         let mut envelope = envelope(key, message, context);
         if !self.inner.is_here(hash)
             && let Some(remote) = &self.inner.remote
-            && self.inner.shared_host(hash).stragglers.pending().is_none()
+            && shared_host.stragglers.pending().is_none()
         {
             match remote.tell_at_once(ShardId::of_hash(hash), envelope) {
                 Ok(()) => return Tell::sent(),

@@ -1,7 +1,7 @@
 //! The effect of a flood for one key on other keys.
 
 use tokio::time::timeout;
-use treewarden_runtime::{AskError, TellError};
+use treewarden_runtime::{AskError, MessageContext, TellError};
 use treewarden_testkit::LogCapture;
 
 use crate::common::{Msg, SECOND, puppets};
@@ -25,6 +25,21 @@ async fn flood_fills_only_the_queue_of_its_own_entity() {
     release.notify_one();
     assert_eq!(puppets.count(1).await, 11, "what was accepted was handled");
     assert_eq!(puppets.figure("entities_queued_messages"), 0.0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn tell_sends_at_once_while_the_queue_of_another_entity_is_full() {
+    let puppets = puppets(|kind| kind.hosts(1).queue(1)).await;
+    let _never = puppets.hold(1).await;
+    puppets.note(1, 0).await;
+    puppets.count(2).await;
+    puppets.log.take();
+
+    drop(puppets.entities.tell(&2, Msg::Note(1)));
+    let context = MessageContext::new();
+    drop(puppets.entities.tell_with(&2, Msg::Note(2), context));
+    puppets.count(2).await;
+    assert_eq!(puppets.log.take(), ["2 notes 1", "2 notes 2"]);
 }
 
 #[tokio::test]
