@@ -1,12 +1,16 @@
 //! The effects of an entity's failure on that entity and on others.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
+use treewarden_base::lease::Token;
+use treewarden_entities::ShardId;
 use treewarden_runtime::{AskError, DeadLetterReason, TellError};
 use treewarden_testkit::LogCapture;
 
 use crate::common::{Log, Msg, SECOND, kind, puppets, start};
+use crate::shards::Others;
 
 #[tokio::test(start_paused = true)]
 async fn panic_stops_only_one_entity_and_the_next_message_restarts_it() {
@@ -87,4 +91,20 @@ async fn entity_that_is_down_forever_does_not_affect_its_host() {
     assert_eq!(puppets.count(2).await, 1, "it has kept its state");
     let told = puppets.entities.tell(&1, Msg::Note(1)).await;
     assert!(matches!(told, Err(TellError::Stopped(_))));
+}
+
+#[tokio::test(start_paused = true)]
+async fn entity_whose_start_was_retried_leaves_no_entry_behind() {
+    let log = Log::default();
+    let puppets = kind(&log, 1).idle_after(SECOND);
+    let (entities, child) = puppets.child_with(Arc::new(Others::default()));
+    let puppets = start(log, entities, child).await;
+    let shards = puppets.entities.shards();
+    let shard = ShardId::of(&1u32);
+    shards.open(shard, Token(7)).await.unwrap();
+    assert_eq!(puppets.count(1).await, 0);
+
+    sleep(120 * SECOND).await;
+    let closed = shards.close(shard, Instant::now() + SECOND).await;
+    assert_eq!(closed.entities, 0);
 }

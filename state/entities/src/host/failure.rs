@@ -114,7 +114,13 @@ where
                 self.metrics().down.subtract(1);
                 resident.stage = Stage::Passivated;
             }
-            Stage::Retrying => resident.stage = Stage::Passivated,
+            Stage::Retrying => {
+                resident.stage = Stage::Passivated;
+                // The failures outlast the pause, and keep the entry until they are forgotten.
+                let key = HeldKey::new(resident.key.clone());
+                let rest_timer = Deferred::RestFor(limit.within, resident.hash, key);
+                self.deferred.push(rest_timer);
+            }
             Stage::Passivated | Stage::Idle(_) | Stage::Waiting => {}
         }
         self.serve(resident, token, None);
