@@ -2,11 +2,12 @@
 //! optional redelivery.
 
 use std::{
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, OnceLock},
     time::Duration,
 };
 
 use crate::common::{Events, events, soon, system};
+use futures_util::FutureExt;
 use tokio::time::{Instant, sleep};
 use treewarden_runtime::{
     Actor, ActorRef, Context, Failure, Mailbox, PushError, SpawnOptions, System, Work, WorkQueue,
@@ -337,15 +338,103 @@ async fn unhandled_item_of_an_exited_worker_is_requeued_not_crashed() {
     settle().await;
     assert_eq!(queue.counts().held, 1);
     supervised(&system, "b", &queue, &log, SECOND);
-    // When `a` restarts, the item that was sent to its previous incarnation returns to the queue.
-    sleep(12 * SECOND).await;
+    // The item returns to the queue when `a` exits, and its restart does not return it again.
+    sleep(2 * SECOND).await;
     assert_eq!(log.take(), ["b Note(1) 1"]);
+    sleep(10 * SECOND).await;
+    assert_eq!(log.take(), [""; 0]);
     assert_eq!((queue.counts().crashed, queue.counts().done), (0, 1));
     // The pull of the crashed incarnation is withdrawn, and that of the new one is open.
     queue.push(Job::Note(2)).await.unwrap();
     queue.push(Job::Note(3)).await.unwrap();
     settle().await;
     assert_eq!(queue.counts().done, 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn worker_that_fails_to_start_keeps_no_items() {
+    struct Offline(WorkQueue<Job>);
+    impl Actor for Offline {
+        type Msg = Msg;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            self.0.pull(cx, Msg::Work);
+            Err(Failure::msg("no connection"))
+        }
+
+        async fn handle(&mut self, _: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+            unreachable!("it never starts")
+        }
+    }
+
+    let system = system();
+    let log = Log::default();
+    let queue = WorkQueue::new(8);
+    for n in 0..2 {
+        queue.push(Job::Note(n)).await.unwrap();
+    }
+    let (observer, mut lives) = events();
+    let of_worker = queue.clone();
+    let make = move |_| std::future::ready(Ok(Some(Offline(of_worker.clone()))));
+    let (_, host) = system
+        .host::<Offline, _, _>(HostSpec::new("/offline"), make, observer)
+        .unwrap();
+    for _ in 0..3 {
+        host.start();
+        assert!(matches!(lives.recv().await, Some(Life::StartFailed { .. })));
+    }
+
+    supervised(&system, "b", &queue, &log, SECOND);
+    queue.close();
+    soon(queue.finished()).await;
+    assert_eq!(log.take(), ["b Note(0) 1", "b Note(1) 1"]);
+    assert_eq!(queue.counts().crashed, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn item_passes_any_number_of_draining_workers() {
+    let system = system();
+    let log = Log::default();
+    let queue = WorkQueue::new(8);
+    let spawn = |name| {
+        let queue = queue.clone();
+        let log = log.clone();
+        system.spawn(Worker { name, queue, log })
+    };
+    let leaving: Vec<_> = (0..10_000).map(|_| spawn("leaving")).collect();
+    sleep(SECOND).await;
+    spawn("staying");
+    sleep(SECOND).await;
+
+    leaving.iter().for_each(ActorRef::drain);
+    queue.try_push(Job::Note(1)).unwrap();
+    sleep(SECOND).await;
+    assert_eq!(log.take(), ["staying Note(1) 1"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn queue_finishes_only_after_the_callback_for_its_lost_item() {
+    let shared = Arc::new(OnceLock::<WorkQueue<u64>>::new());
+    let log = Log::default();
+    let on_lost = {
+        let shared = Arc::downgrade(&shared);
+        let log = log.clone();
+        move |item| {
+            let shared = shared.upgrade().unwrap();
+            let is_finished = shared.get().unwrap().finished().now_or_never().is_some();
+            log.push(format!("lost {item}, finished: {is_finished}"));
+        }
+    };
+    let queue = shared.get_or_init(|| WorkQueue::builder(1).on_lost(on_lost).build());
+    queue.push(7).await.unwrap();
+    queue.close();
+
+    let work = queue.next().await.unwrap();
+    assert_eq!(*work, 7);
+    drop(work);
+    soon(queue.finished()).await;
+    assert_eq!(log.take(), ["lost 7, finished: false"]);
 }
 
 #[tokio::test(start_paused = true)]

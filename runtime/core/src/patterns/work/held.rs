@@ -6,13 +6,16 @@
 use std::{
     fmt,
     ops::{Deref, DerefMut},
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::{Arc, Mutex, OnceLock},
 };
 
+use treewarden_base::sync::MutexExt;
+
 use super::{Inner, Item, pull::WorkerId};
+
+/// An item that its worker has not accessed yet. The worker's pull shares it while it is in the
+/// mailbox, and takes it back if the incarnation ends first.
+pub(super) type Unopened<T> = Arc<Mutex<Option<Item<T>>>>;
 
 /// An item that a worker holds. It dereferences to the item.
 ///
@@ -21,21 +24,38 @@ use super::{Inner, Item, pull::WorkerId};
 /// and nothing is counted.
 #[must_use = "dropping it counts as a crash: call `done` when the work is finished"]
 pub struct Work<T: Send + 'static> {
-    /// `None` once the item is settled.
-    item: Option<Item<T>>,
+    unopened: Unopened<T>,
+    /// The item, from its first access until it is settled.
+    opened: OnceLock<Item<T>>,
+    attempt: u32,
     queue: Arc<Inner<T>>,
     worker: Option<WorkerId>,
-    was_begun: AtomicBool,
 }
 
 impl<T: Send + 'static> Work<T> {
     pub(super) fn new(item: Item<T>, queue: Arc<Inner<T>>, worker: Option<WorkerId>) -> Self {
         Self {
-            item: Some(item),
+            attempt: item.attempt,
+            unopened: Arc::new(Mutex::new(Some(item))),
+            opened: OnceLock::new(),
             queue,
             worker,
-            was_begun: AtomicBool::new(false),
         }
+    }
+
+    pub(super) fn unopened(&self) -> Unopened<T> {
+        self.unopened.clone()
+    }
+
+    fn open(&self) -> &Item<T> {
+        self.opened
+            .get_or_init(|| self.unopened.locked().take().expect(TAKEN_BACK))
+    }
+
+    /// Removes the item, so that the destructor reports nothing.
+    pub(super) fn take_item(&mut self) -> Item<T> {
+        let item = self.opened.take().or_else(|| self.unopened.locked().take());
+        item.expect(TAKEN_BACK)
     }
 
     /// Marks the item as done.
@@ -46,7 +66,7 @@ impl<T: Send + 'static> Work<T> {
     /// Takes the item out and marks it as done.
     #[must_use]
     pub fn take(mut self) -> T {
-        let item = self.item.take().expect(SETTLED);
+        let item = self.take_item();
         self.queue.settle(|state| state.done += 1);
         item.value
     }
@@ -54,50 +74,48 @@ impl<T: Send + 'static> Work<T> {
     /// Returns the item to the head of the queue, for another worker. This does not count as an
     /// attempt.
     pub fn give_back(mut self) {
-        let item = self.item.take().expect(SETTLED);
+        let item = self.take_item();
         self.queue.settle(|state| state.items.push_front(item));
     }
 
     /// Returns the attempt number, starting at 1. Above 1, a worker has crashed with the item
     /// before, and may have partly processed it.
     pub fn attempt(&self) -> u32 {
-        self.item.as_ref().expect(SETTLED).attempt
+        self.attempt
     }
 }
 
-/// The item is always present, because every method that settles it consumes the `Work`.
-const SETTLED: &str = "work is settled once";
+/// No handler gets a message whose item was taken back, because its incarnation has ended.
+const TAKEN_BACK: &str = "the work has returned to its queue, because its worker has exited";
 
 impl<T: Send + 'static> Deref for Work<T> {
     type Target = T;
 
     fn deref(&self) -> &T {
-        self.was_begun.store(true, Ordering::Relaxed);
-        &self.item.as_ref().expect(SETTLED).value
+        &self.open().value
     }
 }
 
 impl<T: Send + 'static> DerefMut for Work<T> {
     fn deref_mut(&mut self) -> &mut T {
-        *self.was_begun.get_mut() = true;
-        &mut self.item.as_mut().expect(SETTLED).value
+        self.open();
+        &mut self.opened.get_mut().expect("it was just opened").value
     }
 }
 
 impl<T: Send + 'static> Drop for Work<T> {
     fn drop(&mut self) {
-        if let Some(item) = self.item.take() {
-            let was_begun = *self.was_begun.get_mut();
-            self.queue.dropped(item, self.worker, was_begun);
+        match self.opened.take() {
+            Some(item) => self.queue.crashed(item, self.worker),
+            None => self.queue.take_back(&self.unopened),
         }
     }
 }
 
 impl<T: Send + 'static> fmt::Debug for Work<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let attempt = self.item.as_ref().map(|item| item.attempt);
         f.debug_struct("Work")
-            .field("attempt", &attempt)
+            .field("attempt", &self.attempt)
             .finish_non_exhaustive()
     }
 }

@@ -27,6 +27,7 @@ use std::{
 use tokio::sync::{Notify, Semaphore, TryAcquireError};
 use treewarden_base::sync::MutexExt;
 
+use self::held::Unopened;
 pub use self::held::Work;
 use self::pull::{Pull, WorkerId};
 use crate::{
@@ -480,49 +481,65 @@ impl<T: Send + 'static> Inner<T> {
                 unreachable!("both were checked above");
             };
             let work = Work::new(item, self.clone(), Some(worker));
-            pull.deliver(work);
+
+            // Dropping the work would call this function again, once for each draining worker.
+            if let Err(mut work) = pull.deliver(work) {
+                let item = work.take_item();
+                self.release(|state| state.items.push_front(item));
+            }
         }
     }
 
-    /// Records that a worker has released an item.
+    /// Records that a worker has released an item, and gives out those that are queued.
     fn settle(self: &Arc<Self>, settle: impl FnOnce(&mut State<T>)) {
+        self.release(settle);
+        self.give_out();
+    }
+
+    fn release(&self, settle: impl FnOnce(&mut State<T>)) {
         let mut state = self.state.locked();
         state.held -= 1;
         settle(&mut state);
         self.tell_if_over(&state);
-        drop(state);
-        self.give_out();
     }
 
-    /// A worker dropped an item that was not done.
-    fn dropped(self: &Arc<Self>, mut item: Item<T>, worker: Option<WorkerId>, was_begun: bool) {
-        let mut lost = None;
-        self.settle(|state| {
-            if !was_begun {
-                // The item was never accessed, so it returns to the front.
-                return state.items.push_front(item);
-            }
-            state.crashed += 1;
-            if item.attempt < self.attempts {
-                state.redelivered += 1;
-                item.attempt += 1;
-                item.crashed_with = worker;
-                state.items.push_back(item);
-            } else {
-                state.lost += 1;
-                lost = Some(item.value);
-            }
-        });
-        if let Some(lost) = lost {
-            // This can run during unwinding, so a second panic must not escape.
-            let told = crate::failure::panics::contain(|| match &self.on_lost {
-                Some(on_lost) => on_lost(lost),
-                None => drop(lost),
-            });
-            if told.is_err() {
-                tracing::error!("the callback for lost work panicked");
-            }
+    /// Returns an item to the front of the queue, unless its worker has accessed it.
+    fn take_back(self: &Arc<Self>, unopened: &Unopened<T>) {
+        let item = unopened.locked().take();
+        if let Some(item) = item {
+            self.settle(|state| state.items.push_front(item));
         }
+    }
+
+    /// Records that a worker has dropped an item that it had begun.
+    fn crashed(self: &Arc<Self>, mut item: Item<T>, worker: Option<WorkerId>) {
+        if item.attempt < self.attempts {
+            item.attempt += 1;
+            item.crashed_with = worker;
+            return self.settle(|state| {
+                state.crashed += 1;
+                state.redelivered += 1;
+                state.items.push_back(item);
+            });
+        }
+
+        {
+            let mut state = self.state.locked();
+            state.crashed += 1;
+            state.lost += 1;
+        }
+
+        // This can run during unwinding, so a second panic must not escape.
+        let told = crate::failure::panics::contain(|| match &self.on_lost {
+            Some(on_lost) => on_lost(item.value),
+            None => drop(item),
+        });
+        if told.is_err() {
+            tracing::error!("the callback for lost work panicked");
+        }
+
+        // The item is held until now, so that the queue does not finish before the callback.
+        self.settle(|_| {});
     }
 
     fn tell_if_over(&self, state: &State<T>) {

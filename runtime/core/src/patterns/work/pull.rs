@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_base::sync::MutexExt;
 
-use super::{Inner, Work, WorkQueue};
+use super::{Inner, Unopened, Work, WorkQueue};
 use crate::{
     actor::{
         Actor,
@@ -27,8 +27,9 @@ pub(super) type WorkerId = (usize, u64);
 
 /// A worker's pending request for an item.
 pub(super) trait Pull<T: Send + 'static>: Send + Sync {
-    /// Delivers the item. If that fails, the item is dropped, which returns it to the queue.
-    fn deliver(self: Arc<Self>, work: Work<T>);
+    /// Delivers the item, or returns it if the worker is known to take no more messages. After any
+    /// other failure, the item is dropped, which returns it to the queue.
+    fn deliver(self: Arc<Self>, work: Work<T>) -> Result<(), Work<T>>;
 }
 
 impl<T: Send + 'static> WorkQueue<T> {
@@ -36,7 +37,8 @@ impl<T: Send + 'static> WorkQueue<T> {
     /// this when the worker starts, and again whenever it is free.
     ///
     /// An actor has at most one pending pull, and pulling again before the item arrives has no
-    /// effect. The pull ends with the incarnation. `message` must not block.
+    /// effect. The pull ends with the incarnation, and an item that is still in the mailbox then
+    /// returns to the queue. `message` must not block, and must put the item into its message.
     pub fn pull<A: Actor>(
         &self,
         cx: &Context<A>,
@@ -56,6 +58,7 @@ impl<T: Send + 'static> WorkQueue<T> {
             state: Mutex::new(State {
                 make: Some(Box::new(message)),
                 resource_key: None,
+                in_mailbox: None,
             }),
         });
 
@@ -105,30 +108,43 @@ struct ActorPull<M, T: Send + 'static> {
 struct State<M, T: Send + 'static> {
     /// Makes the message, once.
     make: Option<Make<M, T>>,
-    /// The pull's key among the incarnation's resources.
+    /// The pull's key among the incarnation's resources, until the incarnation ends or the message
+    /// leaves the mailbox.
     resource_key: Option<usize>,
+    in_mailbox: Option<Unopened<T>>,
 }
 
 type Make<M, T> = Box<dyn FnOnce(Work<T>) -> M + Send>;
 
 impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
-    fn deliver(self: Arc<Self>, work: Work<T>) {
-        let (make, resource_key) = {
-            let mut state = self.state.locked();
-            (state.make.take(), state.resource_key.take())
+    fn deliver(self: Arc<Self>, work: Work<T>) -> Result<(), Work<T>> {
+        let mut context = MessageContext::new();
+        context.reservation = Some(ReservationGuard(self.clone()));
+
+        let make = self.state.locked().make.take();
+        let owner = self.owner.upgrade();
+        let (Some(owner), Some(make)) = (owner.filter(|owner| !owner.queue.is_closed()), make)
+        else {
+            return Err(work);
         };
-        let (Some(owner), Some(make)) = (self.owner.upgrade(), make) else {
-            return;
-        };
-        drop(resource_key.and_then(|key| owner.core.disown(key, &*self)));
+
+        let unopened = work.unopened();
         let Ok(message) = crate::failure::panics::contain(|| make(work)) else {
             tracing::error!(path = %owner.core.path(), "the function that makes a message of work panicked");
-            return;
+            return Ok(());
         };
-        let mut context = MessageContext::new();
-        context.reservation = Some(ReservationGuard(self));
-        // If the mailbox is closed the message is dropped here, and the work goes back.
-        drop(owner.queue.force_push(Envelope::with(message, context)));
+
+        // If the incarnation has ended or the mailbox has closed in the meantime, the message is
+        // dropped here, and the work goes back.
+        let has_ended = {
+            let mut state = self.state.locked();
+            state.in_mailbox = Some(unopened);
+            state.resource_key.is_none()
+        };
+        if !has_ended {
+            drop(owner.queue.force_push(Envelope::with(message, context)));
+        }
+        Ok(())
     }
 }
 
@@ -141,21 +157,35 @@ impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
         false
     }
 
-    fn release(self: Arc<Self>) {}
+    fn release(self: Arc<Self>) {
+        let resource_key = {
+            let mut state = self.state.locked();
+            state.in_mailbox = None;
+            state.resource_key.take()
+        };
+        if let (Some(owner), Some(key)) = (self.owner.upgrade(), resource_key) {
+            drop(owner.core.disown(key, &*self));
+        }
+    }
 }
 
 impl<M: Send + 'static, T: Send + 'static> Resource for ActorPull<M, T> {
     fn end(&self) {
-        let make = {
+        let (make, in_mailbox) = {
             let mut state = self.state.locked();
             state.resource_key = None;
-            state.make.take()
+            (state.make.take(), state.in_mailbox.take())
         };
         drop(make);
         if let Some(queue) = self.queue.upgrade() {
             // Dropped after the lock.
             let withdrawn = queue.state.locked().pulls.remove(self.worker);
             drop(withdrawn);
+
+            // Only the next incarnation discards the message, and it may never manage to start.
+            if let Some(unopened) = in_mailbox {
+                queue.take_back(&unopened);
+            }
         }
     }
 }
