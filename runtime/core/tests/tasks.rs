@@ -14,8 +14,8 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 use treewarden_runtime::{
-    Actor, ActorRef, AskError, Context, Criticality, ExitReason, Failure, Mailbox, MessageContext,
-    Panic, Reply, SpawnOptions, System,
+    Actor, ActorRef, AskError, Context, Criticality, Dispatcher, ExitReason, Failure, Mailbox,
+    MessageContext, Panic, Reply, SpawnOptions, System,
 };
 
 type Log = Arc<Mutex<Vec<String>>>;
@@ -216,6 +216,35 @@ async fn an_actor_that_drains_handles_the_results_of_its_tasks() {
     worker.drain();
     assert!(matches!(worker.closed().await, ExitReason::Normal));
     assert_eq!(lines(&log), ["queued", "result", "stopped"]);
+}
+
+#[tokio::test]
+async fn drain_handles_a_result_that_arrives_just_as_it_checks() {
+    struct Piper;
+    impl Actor for Piper {
+        /// A large result takes longer to deliver, which widens the race.
+        type Msg = [u8; 4096];
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            let myself = cx.myself();
+            // Each call wakes the actor's thread, which checks again whether the drain is over.
+            let work = async move { (0..300).for_each(|_| myself.drain()) };
+            cx.pipe(work, |()| [0; 4096]).await;
+            Ok(())
+        }
+
+        async fn handle(&mut self, _: Self::Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+            Ok(())
+        }
+    }
+
+    let system = System::new("test");
+    for round in 0..1000 {
+        let options = SpawnOptions::new().dispatcher(Dispatcher::OwnThread);
+        system.spawn_with(options, Piper).unwrap().closed().await;
+        assert_eq!(system.dead_letters().total(), 0, "in round {round}");
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -218,7 +218,11 @@ fn take_next<A: Actor, W: Watch>(
 /// Returns whether the queue is empty, and no intake or running task can add to it.
 #[cold]
 fn is_drained<M>(cell: &Cell<M>) -> bool {
-    !cell.core.is_drain_held() && cell.queue.is_empty() && cell.core.running_tasks().is_none()
+    // `REPLAY` is read last, because a task delivers its result just before it stops counting.
+    !cell.core.is_drain_held()
+        && cell.queue.is_empty()
+        && cell.core.running_tasks().is_none()
+        && cell.core.commands() & command::REPLAY == 0
 }
 
 /// Returns the action that the control requests demand, or `None` to continue with the queue.
