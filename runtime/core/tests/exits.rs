@@ -108,6 +108,55 @@ async fn stop_overtakes_the_queue_and_drain_rejects_new_messages() {
     );
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn name_is_free_when_closed_returns() {
+    /// A message whose drop blocks the exit of its actor until the test releases it.
+    struct Backlog {
+        began: Arc<Notify>,
+        released: std::sync::mpsc::Receiver<()>,
+    }
+    impl Drop for Backlog {
+        fn drop(&mut self) {
+            self.began.notify_one();
+            let _ = self.released.recv();
+        }
+    }
+    struct Stops(Option<Backlog>);
+    impl Actor for Stops {
+        type Msg = Backlog;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            if let Some(backlog) = self.0.take() {
+                cx.myself().try_tell(backlog).unwrap();
+            }
+            cx.stop();
+            Ok(())
+        }
+
+        async fn handle(&mut self, _: Backlog, _: &mut Context<Self>) -> Result<(), Failure> {
+            unreachable!("it stops first")
+        }
+    }
+
+    let system = system();
+    let began = Arc::new(Notify::new());
+    let (release, released) = std::sync::mpsc::channel();
+    let backlog = Backlog {
+        began: began.clone(),
+        released,
+    };
+    let actor = system.spawn_named("only", Stops(Some(backlog))).unwrap();
+    began.notified().await;
+
+    let respawn = async {
+        actor.closed().await;
+        system.spawn_named("only", Stops(None)).map(drop)
+    };
+    let (respawned, ()) = tokio::join!(biased; respawn, async { drop(release) });
+    assert!(respawned.is_ok(), "{respawned:?}");
+}
+
 #[tokio::test(start_paused = true)]
 async fn panic_in_cleanup_replaces_only_an_orderly_exit_reason() {
     let cases: [(Puppet, Act, &str); 3] = [

@@ -7,7 +7,7 @@
 //!
 //! * The thread that creates the box sets [`mark::MADE`] under the lock, and then reads `state`
 //!   (see [`Cell::watch`](super::Cell::watch)).
-//! * When the address ends, the run loop sets `state` and then reads [`mark::MADE`].
+//! * When the address ends, the run loop sets `state` to `CLOSED` and then reads [`mark::MADE`].
 //!
 //! All four operations are sequentially consistent, so at least one side notifies the watcher.
 //! Everything else in the box is stored by the supervisor before the address is hosted, or by the
@@ -572,7 +572,14 @@ impl Core {
         self.tell_watchers(&event);
     }
 
+    /// Returns whether a watcher may learn that the address is gone.
+    pub(super) fn is_closed(&self) -> bool {
+        self.state.load(Ordering::SeqCst) == super::CLOSED
+    }
+
+    /// Notifies the current watchers that the address is gone. Later ones notify themselves.
     pub(super) fn tell_gone(&self) {
+        self.state.store(super::CLOSED, Ordering::SeqCst);
         if self.is_marked(mark::MADE) {
             self.tell_watchers(&MonitorEvent::Gone {
                 reason: self.last_exit().unwrap_or(ExitReason::Shutdown),

@@ -138,6 +138,9 @@ pub(crate) struct Core {
 
 const NO_ROOT: u32 = u32::MAX;
 
+/// The value of `Core::state` once a gone address has discarded its messages and freed its names.
+const CLOSED: u8 = u8::MAX;
+
 /// Set from the start of a handler until the mailbox is empty. It shares a word with the counter, so
 /// that a message costs a single store.
 const HANDLING: u64 = 1;
@@ -215,7 +218,7 @@ impl Core {
     /// permanent.
     pub(crate) fn mark(&self, state: AddressState) -> bool {
         let gone = AddressState::Gone as u8;
-        let change = |before| (before != gone).then_some(state as u8);
+        let change = |before| (before != gone && before != CLOSED).then_some(state as u8);
         let changed = self
             .state
             .fetch_update(Ordering::SeqCst, Ordering::SeqCst, change);
@@ -474,7 +477,7 @@ impl<M> Cell<M> {
         self.core.add_watcher(watcher);
         // The address may have ended before the watcher was added. The thread that takes the
         // watcher from the list notifies it.
-        if self.core.state() == AddressState::Gone {
+        if self.core.is_closed() {
             self.core.tell_gone();
         }
     }
