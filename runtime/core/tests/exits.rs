@@ -108,6 +108,23 @@ async fn stop_overtakes_the_queue_and_drain_rejects_new_messages() {
     );
 }
 
+#[tokio::test(start_paused = true)]
+async fn only_a_stop_from_outside_cuts_a_drain_short() {
+    let log = Log::default();
+    let actor = system().spawn(Puppet::logging(&log));
+    let gate = Arc::new(Notify::new());
+    let backlog = [Msg::Stop, Msg::Wait(gate.clone()), Msg::Note(1)];
+    assert!(actor.tell_all(backlog).await.is_ok());
+    actor.drain();
+    tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+    assert_eq!(log.take(), ["started 1", "waiting"]);
+
+    actor.stop();
+    gate.notify_one();
+    soon(actor.closed()).await;
+    assert_eq!(log.take(), ["waited", "stopped normal", "dropped"]);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn name_is_free_when_closed_returns() {
     /// A message whose drop blocks the exit of its actor until the test releases it.

@@ -259,7 +259,7 @@ impl<M: Send + 'static> ActorRef<M> {
 impl<M> ActorRef<M> {
     /// Stops the actor after the current message, ahead of those in the mailbox, with
     /// [`ExitReason::Normal`](crate::ExitReason::Normal). Its supervisor then does what the child's
-    /// restart policy says.
+    /// restart policy says. This also cuts a [drain](Self::drain) short.
     ///
     /// # Examples
     ///
@@ -276,7 +276,9 @@ impl<M> ActorRef<M> {
     /// # }
     /// ```
     pub fn stop(&self) {
-        self.cell.core.send_command(command::STOP);
+        self.cell
+            .core
+            .send_command(command::STOP | command::OVERTAKES);
         self.cell.queue.signal().wake();
     }
 

@@ -17,6 +17,8 @@ pub(crate) const STOP: u32 = 1 << 1;
 pub(crate) const SHUTDOWN: u32 = 1 << 2;
 /// Stop once the queue is empty, with `Normal`, or with `Shutdown` if `SHUTDOWN` is also set.
 pub(crate) const DRAIN: u32 = 1 << 3;
+/// A flag for `STOP`: it does not wait for a drain.
+pub(crate) const OVERTAKES: u32 = 1 << 22;
 /// End at the next await point.
 pub(crate) const KILL: u32 = 1 << 4;
 /// Discard the queued messages as `Stopped`, between incarnations.
@@ -70,7 +72,7 @@ const ATTENDS: u32 = 1 << 12;
 
 /// The commands that apply to one incarnation and end with it.
 pub(super) const OF_AN_INCARNATION: u32 =
-    STOP | SHUTDOWN | DRAIN | HELD | KILL | FAIL | RENEW | DEFERRED;
+    STOP | OVERTAKES | SHUTDOWN | DRAIN | HELD | KILL | FAIL | RENEW | DEFERRED;
 
 impl Core {
     /// Returns the pending requests.
@@ -123,7 +125,7 @@ impl Core {
         // A stop or a drain that came too late for a renewed incarnation applies to the next one.
         let is_renewal = self.commands() & (RENEWED | SHUTDOWN | KILL) == RENEWED;
         self.take_commands(if is_renewal {
-            OF_AN_INCARNATION & !(STOP | DRAIN | HELD)
+            OF_AN_INCARNATION & !(STOP | OVERTAKES | DRAIN | HELD)
         } else {
             OF_AN_INCARNATION | RENEWED
         });

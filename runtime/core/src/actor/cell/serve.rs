@@ -236,7 +236,8 @@ fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<N
         core.take_commands(command::FAIL); // meant for an earlier incarnation
     }
     let renews = commands & (command::RENEW | command::DRAIN) == command::RENEW;
-    if commands & (command::STOP | command::SHUTDOWN) != 0 && commands & command::DRAIN == 0 {
+    let drains_first = commands & (command::DRAIN | command::OVERTAKES) == command::DRAIN;
+    if commands & (command::STOP | command::SHUTDOWN) != 0 && !drains_first {
         Some(Next::End)
     } else if renews && core.running_tasks().is_none() {
         // The flag is set here, because a drain that arrives from now on has not been performed.
@@ -355,7 +356,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     /// Returns the exit reason if a stop is the only pending request.
     #[inline]
     pub(super) fn plain_stop(&self) -> Option<ExitReason> {
-        match self.cell.core.commands() {
+        match self.cell.core.commands() & !command::OVERTAKES {
             command::STOP => Some(ExitReason::Normal),
             command::SHUTDOWN => Some(ExitReason::Shutdown),
             _ => None,
