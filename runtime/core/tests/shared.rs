@@ -23,6 +23,7 @@ struct Number {
 enum Get {
     Value(Reply<u64>),
     Fail(Reply<u64>),
+    Hang,
 }
 
 struct Add(u64);
@@ -40,6 +41,7 @@ impl SharedState for Number {
         match get {
             Get::Value(reply) => reply.send(self.value),
             Get::Fail(_reply) => return Err(Failure::msg("told to")),
+            Get::Hang => sleep(3600 * SECOND).await,
         }
         Ok(())
     }
@@ -120,4 +122,15 @@ async fn a_read_that_fails_ends_the_incarnation_and_a_stop_waits_for_reads() {
     number.stop();
     assert!(matches!(number.closed().await, ExitReason::Normal));
     assert_eq!(asked.await.expect("no panic").expect("it is answered"), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn failure_drops_the_other_reads() {
+    let number = System::new("test").spawn(Shared::new(Number::default()));
+    let began = Instant::now();
+    number.tell(Access::Read(Get::Hang)).await.expect("it runs");
+    let failed = number.ask(|reply| Access::Read(Get::Fail(reply))).await;
+    assert!(failed.is_err());
+    assert_eq!(number.closed().await.to_string(), "failed: told to");
+    assert_eq!(began.elapsed(), SECOND);
 }

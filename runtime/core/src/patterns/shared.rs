@@ -219,6 +219,10 @@ impl<S: SharedState> Actor for Shared<S> {
     }
 
     async fn stopped(&mut self, reason: &ExitReason, cx: &mut Context<Self>) {
+        // The cleanup needs the state alone, and must not wait for the reads after a failure.
+        if !reason.is_orderly() && Arc::strong_count(&self.state) > 1 {
+            cx.cell.core.end_resources();
+        }
         let (state, _all) = self.alone().await;
         state.stopped(reason, cx).await;
     }

@@ -355,6 +355,14 @@ impl Core {
         }
     }
 
+    /// Ends the resources of a failed incarnation ahead of its exit.
+    pub(crate) fn end_resources(&self) {
+        let resources = std::mem::take(&mut self.make_cold().colder().resources);
+        for (_, resource) in resources {
+            resource.end();
+        }
+    }
+
     /// Registers a resource that ends with the incarnation, and returns its key.
     pub(crate) fn own(&self, resource: Arc<dyn Resource>) -> usize {
         self.make_cold().colder().resources.insert(resource)
