@@ -63,10 +63,15 @@ impl Pace {
     /// Converts a virtual duration to a real one, rounding up.
     pub(super) fn length(&self, own_ns: u64) -> u64 {
         if self.speed == 1.0 {
-            own_ns
-        } else {
-            (own_ns as f64 / self.speed).ceil() as u64
+            return own_ns;
         }
+
+        // The division can round down, and a caller that has waited this long must be due.
+        let mut ns = (own_ns as f64 / self.speed).ceil() as u64;
+        while ns < u64::MAX && self.own_length(ns) < own_ns {
+            ns += 1;
+        }
+        ns
     }
 }
 

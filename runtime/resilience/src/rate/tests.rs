@@ -12,6 +12,29 @@ fn rate() -> Rate {
     RateConfig::new(10, secs(1)).burst(3).build().unwrap()
 }
 
+#[test]
+fn changed_rate_admits_a_request_after_its_retry_after() {
+    let epoch = Instant::now();
+    for tenths in 1..100 {
+        for weight in 1..100 {
+            let rate = RateConfig::new(10, secs(1)).burst(weight).build().unwrap();
+            let per_second = f64::from(tenths) / 10.0;
+            rate.set_per_second(per_second, epoch).unwrap();
+            rate.try_acquire(weight, epoch).unwrap();
+
+            let Err(Limited::NotYet { retry_after }) = rate.try_acquire(weight, epoch) else {
+                panic!("the burst is used up");
+            };
+            let retried = rate.try_acquire(weight, epoch + retry_after);
+            assert_eq!(
+                retried,
+                Ok(()),
+                "{weight} permits at {per_second} per second"
+            );
+        }
+    }
+}
+
 /// Checks requests of the form (time, weight, expected wait), with times in milliseconds. A wait of
 /// 0 means admitted.
 #[track_caller]
