@@ -258,6 +258,19 @@ async fn receive_timeout_fires_unless_a_message_arrives() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn receive_timeout_is_void_if_a_message_was_queued_before_it() {
+    let system = System::new("test");
+    let (clock, mut told) = clock(&system);
+    let timeout = set(|cx| cx.receive_timeout(3 * SECOND, Msg::Tick("timeout")));
+    clock.tell(timeout).await.unwrap();
+
+    // This future runs before the timer, and the timer before the actor.
+    tokio::time::sleep(3 * SECOND).await;
+    clock.tell(Msg::Tick("message")).await.unwrap();
+    assert_eq!(told.within(10 * SECOND).await, "message@3.0");
+}
+
+#[tokio::test(start_paused = true)]
 async fn zero_timeouts_do_not_starve_other_work() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);

@@ -6,6 +6,7 @@ use tokio::time::Instant;
 use tracing::Span;
 
 use crate::{
+    actor::cell::Core,
     base::{criticality::Criticality, dead_letter_reason::DeadLetterReason},
     mailbox::MessageHeader,
     message::{receipt::Receipt, scope, with_context::Scoped},
@@ -123,8 +124,10 @@ pub(crate) enum Sender {
 pub(crate) trait Reservation: Send + Sync {
     /// Which incarnation the message is for.
     fn incarnation(&self) -> u64;
-    /// Whether it was cancelled. The run loop asks once, when it takes the message.
-    fn is_void(&self) -> bool;
+    /// Whether it was cancelled. The run loop of `actor` asks once, when it takes the message.
+    fn is_void(&self, _actor: &Core) -> bool {
+        false
+    }
     fn is_of_timer(&self) -> bool {
         false
     }

@@ -6,7 +6,7 @@
 use std::{future::Future, sync::Arc};
 
 use super::{
-    Cell, command,
+    Cell, Core, command,
     handling::{Handling, Interrupted},
     injected,
     park::{Parked, Suspend},
@@ -274,10 +274,9 @@ pub(super) fn admit<A: Actor>(
     inherited: &mut Option<Arc<MessageContext>>,
     header: &mut MessageHeader<MessageContext>,
 ) -> Result<(), DeadLetterReason> {
-    let incarnation = cell.core.incarnation();
     if let Some(reason) = header
         .get()
-        .and_then(|context| not_to_be_handled(context, incarnation))
+        .and_then(|context| not_to_be_handled(context, &cell.core))
     {
         return Err(reason);
     }
@@ -375,9 +374,9 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
 }
 
 /// Returns the reason to discard a dequeued message, or `None` if it should be handled.
-fn not_to_be_handled(context: &MessageContext, incarnation: u64) -> Option<DeadLetterReason> {
+fn not_to_be_handled(context: &MessageContext, core: &Core) -> Option<DeadLetterReason> {
     if let Some(reservation) = &context.reservation
-        && (reservation.0.incarnation() != incarnation || reservation.0.is_void())
+        && (reservation.0.incarnation() != core.incarnation() || reservation.0.is_void(core))
     {
         return Some(DeadLetterReason::Stale);
     }

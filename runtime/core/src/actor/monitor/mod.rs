@@ -20,6 +20,7 @@ use treewarden_base::sync::MutexExt;
 
 pub use self::subject::{MonitorFeed, MonitorRequest, Monitorable};
 use crate::{
+    actor::cell::Core,
     failure::exit::ExitReason,
     message::envelope::{Reservation, ReservationGuard},
 };
@@ -199,7 +200,7 @@ impl Reservation for MonitorReservation {
     }
 
     /// An event that is already queued is handled even after a cancellation.
-    fn is_void(&self) -> bool {
+    fn is_void(&self, _: &Core) -> bool {
         false
     }
 

@@ -99,10 +99,6 @@ impl Reservation for OwnedTask {
         self.incarnation
     }
 
-    fn is_void(&self) -> bool {
-        false
-    }
-
     fn release(self: Arc<Self>) {}
 }
 

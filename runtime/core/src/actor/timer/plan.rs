@@ -73,8 +73,17 @@ impl<M> Pending<M> {
         matches!(self.plan, Plan::Every { .. } | Plan::Idle { .. })
     }
 
+    /// Returns whether this is a receive timeout, and its owner has received a message since.
+    pub(super) fn is_overtaken(&self, actor: &Core) -> bool {
+        matches!(self.plan, Plan::Receive { handled, .. } if actor.handled() != handled)
+    }
+
     /// Decides what to do at a check of the timer. `actor` is its owner.
     pub(super) fn on_check(&mut self, actor: &Core, now: Instant) -> Next<M> {
+        if self.is_overtaken(actor) {
+            return Next::End;
+        }
+
         // A repeating timer has at most one queued message. `missed` decides about further ticks.
         let due = self.due;
         match &mut self.plan {
@@ -110,9 +119,7 @@ impl<M> Pending<M> {
                 Some(since) if now >= since + after => self.send(Some(now + after.max(STEP))),
                 since => self.wait_until(since.unwrap_or(now) + after, now),
             },
-            &mut Plan::Receive { after, handled, .. } => match actor.idle_since() {
-                // The actor has received a message in time, so the timeout no longer applies.
-                _ if actor.handled() != handled => Next::End,
+            &mut Plan::Receive { after, .. } => match actor.idle_since() {
                 Some(since) if now >= since + after => self.send(None),
                 since => self.wait_until(since.unwrap_or(now) + after, now),
             },

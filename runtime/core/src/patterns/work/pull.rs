@@ -153,10 +153,6 @@ impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
         self.worker.1
     }
 
-    fn is_void(&self) -> bool {
-        false
-    }
-
     fn release(self: Arc<Self>) {
         let resource_key = {
             let mut state = self.state.locked();
