@@ -48,7 +48,7 @@ use self::service::Member;
 pub use self::service::PostgresService;
 use self::writing::Writer;
 use crate::pool::block_on;
-use crate::storage::StorageError;
+use crate::storage::{StorageError, supported_file_length};
 
 /// The default length at which the store starts a new file.
 const LENGTH: u64 = 32 << 20;
@@ -167,10 +167,11 @@ impl Postgres {
 
     /// Sets the length in bytes at which the store starts a new file.
     ///
-    /// Space is reclaimed one file at a time. The default is 32 MiB, and the minimum is 64 KiB.
+    /// Space is reclaimed one file at a time. The default is 32 MiB, the minimum is 64 KiB, and
+    /// the maximum is 2 GiB.
     #[must_use]
     pub fn file_length(mut self, bytes: u64) -> Self {
-        self.length = bytes.max(64 << 10);
+        self.length = supported_file_length(bytes);
         self
     }
 

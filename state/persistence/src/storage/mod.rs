@@ -52,6 +52,12 @@ pub use crate::postgres::Postgres;
 #[doc(hidden)]
 pub use crate::postgres::PostgresService;
 
+/// Limits a configured file length to what a store supports. The index has 32-bit offsets, and the
+/// last batch of a file may extend beyond its length.
+pub(crate) fn supported_file_length(bytes: u64) -> u64 {
+    bytes.clamp(64 << 10, 2 << 30)
+}
+
 /// A fencing number for the writer of a storage. Each [`claim`](Storage::claim) gets a higher
 /// epoch, and fences all lower ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -248,7 +248,10 @@ pub(super) async fn recover(
             sequence = snapshot.sequence;
             break;
         }
-        up_to = snapshot.sequence - 1;
+        let Some(earlier) = snapshot.sequence.checked_sub(1) else {
+            break;
+        };
+        up_to = earlier;
     }
 
     // A replay cannot start in the middle. If the entity has later events, their batch may find a
@@ -272,4 +275,43 @@ pub(super) async fn recover(
         }
     }
     Ok(Some(folded))
+}
+
+#[cfg(test)]
+mod tests {
+    use treewarden_persistence::storage::SimulatedDisk;
+    use treewarden_persistence::{Expected, NewEvent};
+
+    use super::*;
+
+    /// Counts its events, and can use no snapshot.
+    struct Count(u64);
+
+    impl State for Count {
+        fn apply_stored(&mut self, _: &str, _: u32, _: &[u8]) -> Result<(), String> {
+            self.0 += 1;
+            Ok(())
+        }
+
+        fn load(&mut self, _: &Snapshot, _: bool) -> bool {
+            false
+        }
+
+        fn json(&self) -> Result<String, String> {
+            Ok(self.0.to_string())
+        }
+    }
+
+    #[tokio::test]
+    async fn unusable_snapshot_before_the_first_event_is_skipped() {
+        let store = Store::open(SimulatedDisk::seeded(1).storage());
+        let store = store.await.unwrap();
+        let journal = store.journal("count");
+        let record = || NewEvent::new("record", 1, b"");
+        journal.save_snapshot(0, record()).await.unwrap();
+        journal.append(Expected::Any, &[record()]).await.unwrap();
+
+        let folded = recover(&journal, Box::new(Count(0)), 1).await.unwrap();
+        assert_eq!(folded.unwrap().state.unwrap().json().unwrap(), "1");
+    }
 }

@@ -40,6 +40,7 @@ use self::resumed::Resumed;
 use self::writing::{OpenFile, OpenFiles};
 use super::{
     DurableEnd, Epoch, FileInfo, FileName, Reader, Storage, StorageError, StorageErrorKind,
+    supported_file_length,
 };
 
 /// The default maximum length of a file. Each file is twice as long as the previous one, up to this
@@ -102,10 +103,10 @@ impl Files {
     }
 
     /// Sets the length to which files are preallocated. The default is 64 MiB, and the first files
-    /// are shorter.
+    /// are shorter. The minimum is 64 KiB, and the maximum is 2 GiB.
     #[must_use]
     pub fn file_length(mut self, bytes: u64) -> Self {
-        self.length = bytes.max(64 << 10);
+        self.length = supported_file_length(bytes);
         self
     }
 
@@ -478,4 +479,15 @@ fn sync_directory(directory: &Path) -> Result<(), StorageError> {
             let attempt = format!("fsync of the directory {}", directory.display());
             StorageError::io(attempt, error)
         })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn offsets_in_the_longest_file_fit_into_the_index() {
+        let files = Files::at("unused").file_length(u64::MAX);
+        assert!(u32::try_from(files.length).is_ok());
+    }
 }
