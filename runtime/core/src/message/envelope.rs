@@ -6,7 +6,6 @@ use tokio::time::Instant;
 use tracing::Span;
 
 use crate::{
-    actor::cell::Core,
     base::{criticality::Criticality, dead_letter_reason::DeadLetterReason},
     mailbox::MessageHeader,
     message::{receipt::Receipt, scope, with_context::Scoped},
@@ -124,8 +123,9 @@ pub(crate) enum Sender {
 pub(crate) trait Reservation: Send + Sync {
     /// Which incarnation the message is for.
     fn incarnation(&self) -> u64;
-    /// Whether it was cancelled. The run loop of `actor` asks once, when it takes the message.
-    fn is_void(&self, _actor: &Core) -> bool {
+    /// Whether it was cancelled. The run loop asks once, when it takes the message, and passes the
+    /// number of messages that its actor has handled.
+    fn is_void(&self, _handled: u64) -> bool {
         false
     }
     fn is_of_timer(&self) -> bool {

@@ -376,7 +376,8 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
 /// Returns the reason to discard a dequeued message, or `None` if it should be handled.
 fn not_to_be_handled(context: &MessageContext, core: &Core) -> Option<DeadLetterReason> {
     if let Some(reservation) = &context.reservation
-        && (reservation.0.incarnation() != core.incarnation() || reservation.0.is_void(core))
+        && (reservation.0.incarnation() != core.incarnation()
+            || reservation.0.is_void(core.handled()))
     {
         return Some(DeadLetterReason::Stale);
     }

@@ -20,7 +20,6 @@ use treewarden_base::sync::MutexExt;
 
 pub use self::subject::{MonitorFeed, MonitorRequest, Monitorable};
 use crate::{
-    actor::cell::Core,
     failure::exit::ExitReason,
     message::envelope::{Reservation, ReservationGuard},
 };
@@ -200,7 +199,7 @@ impl Reservation for MonitorReservation {
     }
 
     /// An event that is already queued is handled even after a cancellation.
-    fn is_void(&self, _: &Core) -> bool {
+    fn is_void(&self, _: u64) -> bool {
         false
     }
 

@@ -74,13 +74,13 @@ impl<M> Pending<M> {
     }
 
     /// Returns whether this is a receive timeout, and its owner has received a message since.
-    pub(super) fn is_overtaken(&self, actor: &Core) -> bool {
-        matches!(self.plan, Plan::Receive { handled, .. } if actor.handled() != handled)
+    pub(super) fn is_overtaken(&self, handled_now: u64) -> bool {
+        matches!(self.plan, Plan::Receive { handled, .. } if handled_now != handled)
     }
 
     /// Decides what to do at a check of the timer. `actor` is its owner.
     pub(super) fn on_check(&mut self, actor: &Core, now: Instant) -> Next<M> {
-        if self.is_overtaken(actor) {
+        if self.is_overtaken(actor.handled()) {
             return Next::End;
         }
 

@@ -19,7 +19,7 @@ use treewarden_base::sync::MutexExt;
 use super::alarms::{Alarm, AlarmQueue, Ring};
 use super::plan::{Make, Next, Pending, Plan, Source};
 use super::schedule::{Key, Schedule};
-use crate::actor::cell::{Cell, Core};
+use crate::actor::cell::Cell;
 use crate::base::dead_letter_reason::DeadLetterReason;
 use crate::failure::panics::{Contained, contain};
 use crate::mailbox::prefetch_all_to_write;
@@ -276,14 +276,14 @@ impl<M: Send + 'static> Reservation for Tick<M> {
 
     /// A timer that does not repeat ends in this check, so that a concurrent cancellation either
     /// voids the message or reports that it is too late.
-    fn is_void(&self, actor: &Core) -> bool {
+    fn is_void(&self, handled: u64) -> bool {
         let mut state = self.set.state.locked();
         match state.schedule.get_mut(self.key) {
             None => true,
             Some(timer) if timer.repeats() => false,
             Some(timer) => {
                 // Another message may have been queued, but not yet handled, when this one was sent.
-                let is_overtaken = timer.is_overtaken(actor);
+                let is_overtaken = timer.is_overtaken(handled);
                 // The message has left the timer, so this drops no value of the user.
                 state.schedule.remove(self.key);
                 is_overtaken
