@@ -3,7 +3,9 @@
 use std::future::pending;
 use std::time::Duration;
 
-use treewarden_supervisor::{Backoff, Supervisor, Tree};
+use tokio::time::sleep;
+use treewarden_runtime::{ActionOrder, Failure};
+use treewarden_supervisor::{Backoff, Child, Status, Supervisor, TaskContext, Tree};
 
 use crate::common::{Log, Order, actor, puppet, settle, system};
 
@@ -32,4 +34,73 @@ async fn restart_is_not_offered_if_it_would_leave_a_group_stopped() {
     actor(&tree, "a").tell(Order::Fail).await.unwrap();
     settle().await;
     assert_eq!(verbs(&tree, "/app/a"), ["stop"]);
+}
+
+/// Starts a group in which `db` fails after 10 seconds, and its second start after another 30.
+async fn group_with_a_slow_failed_start() -> Tree {
+    let db = Child::task("db", |cx: TaskContext| async move {
+        match cx.incarnation() {
+            1 => {
+                cx.ready();
+                sleep(Duration::from_secs(10)).await;
+            }
+            2 => sleep(Duration::from_secs(30)).await,
+            _ => {
+                cx.ready();
+                cx.cancelled().await;
+                return Ok(());
+            }
+        }
+        Err(Failure::msg("no connection"))
+    });
+    let app = Supervisor::rest_for_one("app").intensity(10, Duration::from_secs(60));
+    let app = app.children([db, Child::future("http", pending::<()>)]);
+    app.start(&system()).await.unwrap()
+}
+
+#[tokio::test(start_paused = true)]
+async fn stop_of_a_starting_child_warns_of_its_group() {
+    let tree = group_with_a_slow_failed_start().await;
+    sleep(Duration::from_secs(20)).await;
+    assert_eq!(verbs(&tree, "/app/db"), ["stop"]);
+    let stop = tree.system().actions_at("/app/db").remove(0);
+    assert!(stop.effect.contains("the siblings that wait for it"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn action_offered_before_a_failure_does_not_cancel_the_group_restart() {
+    for verb in ["restart", "stop"] {
+        let tree = group_with_a_slow_failed_start().await;
+        let spawned = tree.spawn("loop", pending::<()>);
+        let mut offered = tree.system().actions_at("/app/db").into_iter();
+        let action = offered.find(|action| action.verb == verb).unwrap();
+
+        sleep(Duration::from_secs(20)).await;
+        let outcome = action.act(ActionOrder::by("eve")).await;
+        sleep(Duration::from_secs(60)).await;
+
+        let children = tree.which_children().await.unwrap();
+        let statuses: Vec<_> = children.iter().map(|child| child.status).collect();
+        assert_eq!(statuses, [Status::Running; 3], "{verb}");
+        assert!(!spawned.is_finished());
+        let refusal = outcome.unwrap_err().to_string();
+        assert!(refusal.contains("nothing was changed"), "{refusal}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn stop_says_whether_a_failure_of_a_sibling_ends_it() {
+    for (app, expected) in [
+        (Supervisor::one_for_one("app"), false),
+        (Supervisor::one_for_all("app"), true),
+        (Supervisor::rest_for_one("app"), true),
+    ] {
+        let children = ["a", "b"].map(|id| Child::future(id, pending::<()>));
+        let tree = app.children(children).start(&system()).await.unwrap();
+        let stop = tree.system().actions_at("/app/b").pop().unwrap();
+        let warns = stop
+            .effect
+            .contains("a sibling's failure restarts its group");
+        assert_eq!(warns, expected);
+    }
 }

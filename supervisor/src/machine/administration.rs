@@ -34,6 +34,13 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 Err(error) => self.reply(call, Err(error)),
             },
+            Request::TerminateAlone(child) => {
+                let status = self.children.get(child).map(|child| child.status());
+                if status == Some(Status::Restarting) && self.takes_siblings(child) {
+                    return self.reply(call, Err(AdminError::Restarting));
+                }
+                self.handle_request(call, Request::TerminateChild(Target::Key(child)), now);
+            }
             Request::RestartChild(target) => match self.find_without_instance(&target) {
                 Ok(child) => {
                     self.activity = Activity::StartForCall {

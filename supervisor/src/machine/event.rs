@@ -112,9 +112,12 @@ pub enum Request<H> {
         handle: H,
     },
     /// Stops a child, and cancels its pending restart. The specification is kept unless the child
-    /// is temporary or dynamic. It is not an error if the child is not running. Siblings are never
-    /// affected, regardless of the strategy.
+    /// is temporary or dynamic. It is not an error if the child is not running. Siblings that wait
+    /// for the child's restart stay stopped, and the others are not affected.
     TerminateChild(Target),
+    /// Like `TerminateChild`, but fails with `Restarting` if that would cancel the restart of the
+    /// child's group.
+    TerminateAlone(ChildKey),
     /// Starts a child that does not run.
     RestartChild(Target),
     /// Removes the spec of a child that does not run.

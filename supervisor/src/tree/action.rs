@@ -12,7 +12,7 @@ use treewarden_runtime::{Action, Failure, NodeReading};
 use super::Tree;
 use crate::driver::SupervisorCell;
 use crate::error::CallError;
-use crate::machine::{ChildKey, ChildRole, Restart, Status};
+use crate::machine::{ChildKey, ChildRole, Request, Restart, Status};
 
 /// The properties of a child that determine its available actions.
 #[derive(Clone, Copy, Debug)]
@@ -24,6 +24,8 @@ struct Facts {
     is_forgotten: bool,
     /// Whether a failure of the child restarts its siblings.
     has_group: bool,
+    /// Whether the strategy restarts children after the failure of a sibling.
+    restarts_with_siblings: bool,
     /// The number of queued messages.
     queued: usize,
 }
@@ -33,6 +35,8 @@ enum Verb {
     Start,
     Restart,
     Stop,
+    /// A stop that may also cancel the restart of the child's group.
+    StopWithGroup,
 }
 
 impl Verb {
@@ -40,7 +44,7 @@ impl Verb {
         match self {
             Verb::Start => "start",
             Verb::Restart => "restart",
-            Verb::Stop => "stop",
+            Verb::Stop | Verb::StopWithGroup => "stop",
         }
     }
 }
@@ -72,16 +76,26 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
         let stop = format!(
             "Cancels the restart of {with_whom}, and of the siblings that wait for it. They stay stopped until each is started explicitly, or their supervisor restarts.{queue}"
         );
-        return vec![(Verb::Stop, stop)];
+        return vec![(Verb::StopWithGroup, stop)];
     }
 
-    let stop = if is_kept {
-        format!(
-            "Stops {with_whom}, in order. It stays stopped until it is started explicitly, or its supervisor restarts.{queue}"
-        )
+    let afterwards = if !is_kept {
+        "It is then removed permanently."
+    } else if facts.restarts_with_siblings {
+        "It stays stopped until it is started explicitly, a sibling's failure restarts its group, or its supervisor restarts."
     } else {
-        format!("Stops {with_whom}, in order. It is then removed permanently.{queue}")
+        "It stays stopped until it is started explicitly, or its supervisor restarts."
     };
+
+    // A stop waits for the start. If that fails, the stop meets a restart of the group.
+    if facts.status == Status::Starting && facts.has_group {
+        let stop = format!(
+            "Stops {with_whom} once the start has ended. {afterwards} If the start fails, the siblings that wait for it stay stopped too.{queue}"
+        );
+        return vec![(Verb::StopWithGroup, stop)];
+    }
+
+    let stop = format!("Stops {with_whom}, in order. {afterwards}{queue}");
     let restart = format!(
         "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted.{queue}"
     );
@@ -124,6 +138,7 @@ impl SupervisorCell {
             restart: child.spec().restart,
             is_forgotten: core.machine.forgets(key),
             has_group: core.machine.takes_siblings(key),
+            restarts_with_siblings: core.machine.flags().strategy.restarts_siblings(),
             queued: node.queued.unwrap_or(0),
         };
         Some((key, node.path, facts))
@@ -135,21 +150,35 @@ impl Tree {
         let tree = self.clone();
         let acting = task::spawn_on(&self.cell.runtime, async move {
             match verb {
-                Verb::Start => tree.restart_child(key).await.map(drop),
-                Verb::Stop => tree.terminate_child(key).await,
+                Verb::Start => drop(tree.restart_child(key).await?),
+                Verb::Stop => tree.terminate_alone(key).await?,
+                Verb::StopWithGroup => tree.terminate_child(key).await?,
                 Verb::Restart => {
-                    tree.terminate_child(key).await?;
-                    tree.restart_child(key).await.map(drop)
+                    tree.terminate_alone(key).await?;
+                    tree.restart_child(key).await?;
                 }
             }
+            Ok::<(), Failure>(())
         });
         // The task does not panic, and is aborted only when its runtime shuts down.
-        acting.await.unwrap_or(Err(CallError::ShuttingDown))?;
+        acting.await.map_err(|_| CallError::ShuttingDown)??;
         Ok(match verb {
             Verb::Start => "was started by hand".into(),
             Verb::Restart => "was restarted by hand".into(),
-            Verb::Stop => "was stopped by hand".into(),
+            Verb::Stop | Verb::StopWithGroup => "was stopped by hand".into(),
         })
+    }
+
+    /// Stops a child for an action that has promised to leave its siblings alone. The child may have
+    /// failed since the offer.
+    async fn terminate_alone(&self, key: ChildKey) -> Result<(), Failure> {
+        match self.cell.call(Request::TerminateAlone(key)).await {
+            Ok(_) => Ok(()),
+            Err(CallError::Restarting) => Err(Failure::msg(
+                "the child has failed in the meantime, and its group is being restarted; nothing was changed",
+            )),
+            Err(error) => Err(error.into()),
+        }
     }
 }
 
@@ -163,6 +192,7 @@ mod tests {
         restart: Restart::Permanent,
         is_forgotten: false,
         has_group: false,
+        restarts_with_siblings: false,
         queued: 0,
     };
 
