@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use crate::common::{Log, puppet, settle, system};
+use crate::common::{Log, Order, actor, puppet, settle, system};
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -271,4 +271,30 @@ mod with_tokens {
         tracker.wait().await;
         assert!(tree.shutdown().await.is_clean());
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn job_that_returns_while_its_group_stops_is_not_repeated() {
+    let tree = start(Supervisor::one_for_all("app").child(puppet("a", &Log::default()))).await;
+    let runs = Arc::new(AtomicU32::new(0));
+    let (counted, supervisor) = (runs.clone(), tree.clone());
+    let job = tree.spawn("job", move || {
+        let is_first = counted.fetch_add(1, Ordering::SeqCst) == 0;
+        let tree = supervisor.clone();
+        async move {
+            if !is_first {
+                return;
+            }
+
+            // This one poll lasts until the group restart has commanded the job to stop.
+            actor(&tree, "a").try_tell(Order::Fail).unwrap();
+            tokio::task::block_in_place(|| {
+                while !tree.inspect().to_string().contains("stopping") {
+                    std::thread::sleep(Duration::from_millis(1));
+                }
+            });
+        }
+    });
+    assert!(matches!(job.await, ExitReason::Normal));
+    assert_eq!(runs.load(Ordering::SeqCst), 1);
 }

@@ -79,6 +79,12 @@ impl TaskContext {
         StopReceiver(self.commands.clone())
     }
 
+    /// Records that the task has finished its work without having seen a stop command. Its `Ok` is
+    /// then a normal exit, even if such a command has arrived in the meantime.
+    pub(crate) fn note_finished(&self) {
+        self.readiness.0.is_finished.store(true, Ordering::Relaxed);
+    }
+
     /// Whether the task should stop.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {
@@ -141,6 +147,8 @@ struct Readiness {
     observer: Arc<dyn Observer>,
     incarnation: u64,
     is_settled: AtomicBool,
+    /// See [`TaskContext::note_finished`].
+    is_finished: AtomicBool,
     /// Notified when the last `TaskContext` is dropped.
     contexts_gone: Notify,
 }
@@ -228,6 +236,7 @@ impl ChildKind for TaskKind {
             observer: self.child.observer.clone(),
             incarnation,
             is_settled: AtomicBool::new(false),
+            is_finished: AtomicBool::new(false),
             contexts_gone: Notify::new(),
         });
         let context = TaskContext {
@@ -388,6 +397,7 @@ async fn run(
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(future.take())));
 
     let command = *commands.borrow();
+    let is_finished = readiness.is_finished.load(Ordering::Relaxed);
     match (result, dropped) {
         (Some(Err(reason)), Ok(())) => reason,
         // The original failure takes precedence.
@@ -396,7 +406,7 @@ async fn run(
             reason
         }
         (_, Err(payload)) => ExitReason::Panicked(Panic::from_payload(payload)),
-        (Some(Ok(())), _) if command == ChildCommand::Run => ExitReason::Normal,
+        (Some(Ok(())), _) if command == ChildCommand::Run || is_finished => ExitReason::Normal,
         (Some(Ok(())), _) => ExitReason::Shutdown,
         (None, _) if command == ChildCommand::Kill => ExitReason::Killed,
         (None, _) => ExitReason::Shutdown,

@@ -77,7 +77,14 @@ pub(super) async fn run(
     tokio::select! {
         biased;
         () = cx.cancelled() => {}
-        result = &mut watched => return Some(result),
+        result = &mut watched => {
+            // A stop that has arrived during the last poll must not make a group restart repeat the
+            // job. A listed child restarts with its group in any case.
+            if control.has_handle {
+                cx.note_finished();
+            }
+            return Some(result);
+        }
     }
 
     // The supervisor has set this value just before it sent the stop.
