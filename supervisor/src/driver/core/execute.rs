@@ -84,8 +84,10 @@ impl Core {
                         counts.active += self.one_shots.len();
                         counts.workers += self.one_shots.len();
                     }
-                    let position = self.calls.iter().position(|(waiting, _)| *waiting == call);
-                    if let Some((_, reply)) = position.and_then(|at| self.calls.remove(at)) {
+
+                    // The calls are sorted by ID. A call whose reply is discarded is not among them.
+                    let position = self.calls.binary_search_by_key(&call.0, |(id, _)| id.0);
+                    if let Some((_, reply)) = position.ok().and_then(|at| self.calls.remove(at)) {
                         // The call takes effect even if the caller has stopped waiting.
                         let _ = reply.send(result);
                     }
