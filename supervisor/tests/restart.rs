@@ -489,3 +489,29 @@ async fn permanent_start_failure_stops_only_that_child() {
     assert_eq!(log.take(), "-b +b");
     tree.shutdown().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn child_terminated_during_a_group_backoff_stays_stopped() {
+    for app in [
+        Supervisor::one_for_all("app"),
+        Supervisor::rest_for_one("app"),
+    ] {
+        let log = Log::default();
+        let backoff = Duration::from_secs(10);
+        let slow = puppet("a", &log).backoff(Backoff::constant(backoff));
+        let app = app.children([slow, puppet("b", &log), puppet("c", &log)]);
+        let tree = app.start(&system()).await.unwrap();
+        actor(&tree, "a").tell(Order::Fail).await.unwrap();
+        settle().await;
+        log.take();
+
+        tree.terminate_child("b").await.unwrap();
+        tokio::time::sleep(2 * backoff).await;
+        assert_eq!(log.take(), "+a +c");
+
+        // A further failure restarts the whole group, as in OTP.
+        actor(&tree, "a").tell(Order::Fail).await.unwrap();
+        tokio::time::sleep(2 * backoff).await;
+        assert_eq!(log.take(), "-a -c +a +b +c");
+    }
+}

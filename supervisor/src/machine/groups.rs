@@ -20,7 +20,8 @@ impl<H, R: Reason> Machine<H, R> {
             .children
             .get(origin)
             .map(|child| (origin, child.generation));
-        if std::mem::replace(&mut self.group_failure, failure) != failure {
+        let is_new_failure = std::mem::replace(&mut self.group_failure, failure) != failure;
+        if is_new_failure {
             self.drain_group(origin);
         }
 
@@ -29,8 +30,29 @@ impl<H, R: Reason> Machine<H, R> {
             return self.begin_shutdown(ExitCause::Shutdown, now);
         }
 
+        if is_new_failure {
+            self.include_stopped(origin, now);
+        }
         let last = self.children.last();
         self.stop_group_from(last, origin, then, now);
+    }
+
+    /// Makes the stopped siblings of `origin` restart with its group, as in OTP. This happens once
+    /// for each failure, so a child that is terminated during the backoff stays stopped.
+    fn include_stopped(&mut self, origin: ChildKey, now: Duration) {
+        let mut next = self.children.last();
+        while let Some(key) = next.filter(|key| !self.is_group_end(*key, origin)) {
+            next = self.children.earlier(key);
+            if self.is_stopped(key) {
+                self.await_group(key, now);
+            }
+        }
+    }
+
+    /// Returns whether the child neither runs nor waits for a restart.
+    pub(super) fn is_stopped(&self, key: ChildKey) -> bool {
+        let child = self.children.get(key);
+        child.is_some_and(|child| child.status() == Status::Stopped)
     }
 
     /// Stops `next` and the earlier children in the group of `origin`, which is the child that
@@ -81,7 +103,8 @@ impl<H, R: Reason> Machine<H, R> {
                 Stopping::Done if unhandled_exit.is_some() => {
                     self.leave_in_group(key, unhandled_exit, now)
                 }
-                // The child was not running, but the group restart starts it anyway, as in OTP.
+                // The child has been stopped since the failure; see `include_stopped`.
+                Stopping::Done if self.is_stopped(key) => {}
                 Stopping::Done => self.await_group(key, now),
             }
         }

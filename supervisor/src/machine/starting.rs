@@ -29,6 +29,12 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Starts the group of a failed child, from this child on, in start order.
     pub(super) fn start_group_from(&mut self, next: Option<ChildKey>, now: Duration) {
+        // A child that has been stopped since the failure is left out.
+        let mut next = next;
+        while let Some(stopped) = next.filter(|key| self.is_stopped(*key)) {
+            next = self.children.later(stopped);
+        }
+
         match next {
             Some(starting) => {
                 self.activity = Activity::StartGroup { starting };

@@ -164,6 +164,10 @@ impl Tree {
     /// restart is cancelled. It is not an error if the child is not running. Its specification is
     /// kept, unless the child is temporary or dynamic.
     ///
+    /// Under `one_for_all` and `rest_for_one`, the next failure that restarts the child's group
+    /// starts the child again, as in OTP. If the group waits for the restart of this child, the
+    /// whole group stays stopped.
+    ///
     /// # Errors
     ///
     /// [`NotFound`](AdminError::NotFound), or [`Dynamic`](AdminError::Dynamic) if a dynamic child

@@ -121,8 +121,8 @@ impl Process {
 
     /// Sets a readiness condition. The process counts as started when it writes a line, to standard
     /// output or error, for which `is_ready` returns `true`. Until then, later siblings wait and an
-    /// exit is a failed start. This implies [`Output::Events`]. By default, the process counts as
-    /// started once it is spawned.
+    /// exit with a failure is a failed start. This implies [`Output::Events`]. By default, the
+    /// process counts as started once it is spawned.
     pub fn ready_when(mut self, is_ready: impl Fn(&str) -> bool + Send + Sync + 'static) -> Self {
         self.ready_when = Some(Arc::new(is_ready));
         self
