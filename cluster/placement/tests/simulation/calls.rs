@@ -10,6 +10,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::{ActorHandle, remote::RemoteMessage};
 use treewarden_placement::singleton::Singleton;
 use treewarden_runtime::{Actor, Context, Failure, Reply};
+use treewarden_supervisor::Child;
 use treewarden_test_support::seeds::for_seeds;
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
@@ -358,5 +359,31 @@ fn draining_actor_gets_a_tell_to_its_own_name_back_at_once() {
         actor.closed().await;
         assert_eq!(*outcomes.locked(), [Ok(0), Err(1)]);
         assert!(now() - began < 2 * SECOND);
+    });
+}
+
+#[test]
+fn local_call_by_name_follows_the_restart_of_its_holder() {
+    let mut service = Service::new(0, Duration::ZERO);
+    let recorder = service.recorder.clone();
+    service.cluster.on(0, async move |program| {
+        let child = Child::actor("desk", move |_| std::future::ready(Ok(recorder.clone())));
+        let started = program.tree.start_child(child).await.unwrap();
+        let groups = program.node.groups();
+        let holder = started.actor::<Record>().unwrap();
+        groups.register("desk", &holder).unwrap();
+        let name = groups.named::<Record>("desk");
+        program.tree.terminate_child("desk").await.unwrap();
+
+        let began = now();
+        let record = |reply| Record { number: 0, reply };
+        let restart = async {
+            sleep(SECOND / 5).await;
+            program.tree.restart_child("desk").await.unwrap();
+        };
+        let ask = name.ask(|reply| record(Some(reply)));
+        let (told, asked, ()) = tokio::join!(name.tell(record(None)), ask, restart);
+        assert_eq!((told.is_ok(), asked.is_ok()), (true, true));
+        assert!(now() - began < SECOND);
     });
 }

@@ -438,13 +438,29 @@ impl<M: RemoteMessage> Named<M> {
         let mut name = self.watch(Subject::Name(self.name.clone()));
         let mut stop = self.watch(Subject::Stop(Address::clone(address)));
         let deadline = deadline.min(Instant::now() + CONFIRMATION_TIMEOUT);
-        let is_unchanged =
-            |now: Holder<M>| now.actor == holder.actor && (now.is_stopped || !holder.is_stopped);
+
+        // A lookup does not show the stop of a local holder, so its actor is read. The stop is
+        // announced now, or else a quick restart would not change the directory.
+        let directory = &self.groups.directory;
+        let is_stopped_here =
+            || !directory.with(|state| state.is_serving(&self.name, &address.target));
+        let was_stopped_here = holder.actor.is_local() && is_stopped_here();
+        if was_stopped_here {
+            directory.announce(&address.target);
+        }
+        let is_unchanged = |now: Holder<M>| {
+            let has_restarted = if was_stopped_here {
+                !is_stopped_here()
+            } else {
+                holder.is_stopped && !now.is_stopped
+            };
+            now.actor == holder.actor && !has_restarted
+        };
 
         // A handler can refuse an ask with `Dead` too, and then the directory never changes.
         let mut is_serving = Box::pin(async {
-            let directory = &self.groups.directory;
-            if holder.is_stopped || !drain::is_serving(directory, &self.name, address).await {
+            let was_stopped = holder.is_stopped || was_stopped_here;
+            if was_stopped || !drain::is_serving(directory, &self.name, address).await {
                 pending().await
             }
         });
