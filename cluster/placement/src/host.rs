@@ -65,6 +65,9 @@ pub(super) enum Order {
         term: (String, u64),
         reply: Reply<Result<(), Refusal>>,
     },
+    /// Waits up to `limit` for a start that is under way. The reply is whether it still is. Only the
+    /// host's own node sends this.
+    AwaitStart { limit: Duration, reply: Reply<bool> },
 }
 
 impl RemoteMessage for Order {
@@ -328,6 +331,11 @@ impl Actor for HostActor {
                         }
                         Err(busy) => Err(busy),
                     });
+                }
+                Order::AwaitStart { limit, reply } => {
+                    let mut starting = starting.subscribe();
+                    let ended = timeout(limit, starting.wait_for(Option::is_none));
+                    reply.send(ended.await.is_err());
                 }
                 Order::KeepOnly { items, term, reply } => {
                     let mut books = books.lock().await;

@@ -2,14 +2,15 @@
 
 use std::{collections::HashSet, time::Duration};
 
+use tokio::time::Instant;
 use treewarden_cluster::{
     Node,
     agent::CallError,
-    groups::{Address, Change},
+    groups::{Address, Change, ClusterRef},
     membership::{Metadata, NodeId},
 };
 
-use super::host::PLACED;
+use super::host::{HOSTS, Order, PLACED};
 
 /// Cordons this node. It keeps its placed children, but gets no new children and no messages from
 /// group routers.
@@ -37,7 +38,7 @@ pub async fn uncordon(node: &Node) -> Result<(), CallError> {
 ///
 /// The node announces a health of 0, so group routers skip it from now on. It then waits up to
 /// `limit` for the controllers to place its children elsewhere. Children that remain stop with the
-/// node, and are placed again after it has left.
+/// node, and are placed again after it has left. A child that is still starting counts too.
 ///
 /// # Errors
 ///
@@ -45,6 +46,12 @@ pub async fn uncordon(node: &Node) -> Result<(), CallError> {
 pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
     let drain = |metadata: &mut Metadata| metadata.health_percent = 0;
     node.agent().change_metadata(drain).await?;
+
+    // The host now refuses further starts, but one that is under way has not joined its groups yet.
+    let began = Instant::now();
+    let is_starting = is_starting_after(node, limit).await;
+    let limit = limit.saturating_sub(began.elapsed());
+
     let groups = node.groups();
     let mut changes = groups.changes();
     let me: NodeId = node.id();
@@ -66,8 +73,7 @@ pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
                 None => return,
             }
 
-            // The whole group is read only when it may be empty, and not for each child. A start
-            // that was under way may have added one.
+            // The whole group is read only when it may be empty, and not for each child.
             if awaited.is_empty() || changes.missed() > missed {
                 missed = changes.missed();
                 awaited = remaining();
@@ -76,5 +82,17 @@ pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
     };
     // A timeout is not an error. The result is the number of remaining children.
     let _ = tokio::time::timeout(limit, emptied).await;
-    Ok(remaining().len())
+    Ok(remaining().len() + usize::from(is_starting))
+}
+
+/// Waits up to `limit` for a start on this node's host, and returns whether it is still under way.
+async fn is_starting_after(node: &Node, limit: Duration) -> bool {
+    let mut hosts = node.groups().members::<Order>(HOSTS).into_iter();
+    let Some(ClusterRef::Local(host)) = hosts.find(ClusterRef::is_local) else {
+        return false;
+    };
+
+    // The host applies the limit. It fails to reply only if it has stopped, with its children.
+    let asking = host.ask(|reply| Order::AwaitStart { limit, reply });
+    asking.await.unwrap_or(false)
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::sleep;
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::singleton::SingletonConfig;
-use treewarden_placement::{Kinds, Refusal, StartError, host, singleton, start};
+use treewarden_placement::{Kinds, Refusal, StartError, drain, host, singleton, start};
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 use treewarden_supervisor::{Child, Restart, Supervisor};
 
@@ -101,6 +101,34 @@ fn child_that_has_exited_does_not_count_against_the_limit() {
             .await
             .unwrap();
     });
+}
+
+#[test]
+fn drain_counts_a_child_that_is_starting() {
+    for limit in [Duration::ZERO, SECOND, 5 * SECOND] {
+        let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+        cluster.start(0, Kind::Plain);
+        cluster.on(0, async move |program| {
+            let slowly = |_| async {
+                sleep(3 * SECOND).await;
+                Ok(Tidy::default())
+            };
+            let kinds =
+                Kinds::new().actor::<Job, ()>("slow", move |id, ()| Child::actor(id, slowly));
+            let node = program.node;
+            let host = host("host", node.clone(), kinds);
+            program.tree.start_child(host).await.unwrap();
+
+            let me = node.id();
+            let starting = start::<Job>(&node, &me, "slow", "a", &(), 10 * SECOND);
+            let draining = async {
+                sleep(SECOND).await;
+                drain(&node, limit).await
+            };
+            let (started, remaining) = tokio::join!(starting, draining);
+            assert_eq!((started.is_ok(), remaining), (true, Ok(1)), "{limit:?}");
+        });
+    }
 }
 
 #[test]
