@@ -34,6 +34,7 @@ enum Msg {
     Never(Reply<u64>),
     Panic,
     AskRouter(Router<Msg>, Reply<Vec<Result<u64, RoutedAskError>>>),
+    GatherFirst(Router<Msg>, Reply<Option<Vec<u64>>>),
 }
 
 impl Clone for Msg {
@@ -77,6 +78,10 @@ impl Actor for Worker {
                     answers.push(router.ask(Msg::Who).await);
                 }
                 reply.send(answers);
+            }
+            Msg::GatherFirst(router, reply) => {
+                let gathered = router.gather(Msg::Who).first().await;
+                reply.send(gathered.ok().map(|gathered| gathered.answers));
             }
         }
         Ok(())
@@ -693,6 +698,21 @@ async fn router_skips_the_worker_that_is_asking() {
         soon(answers).await.unwrap(),
         vec![Err(RoutedAskError::NotEligible); 4]
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn asking_worker_falls_back_to_an_ejected_one() {
+    let router = Router::<()>::builder(Routing::RoundRobin).eject(Ejection::after(1));
+    let pool = Pool::of(2, router.build()).await;
+    pool.router.report(&pool.workers[1], false);
+
+    let router = pool.router.clone();
+    let answers = pool.workers[0].ask(|reply| Msg::AskRouter(router, reply));
+    assert_eq!(soon(answers).await.unwrap(), vec![Ok(1); 4]);
+
+    let router = pool.router.clone();
+    let answers = pool.workers[0].ask(|reply| Msg::GatherFirst(router, reply));
+    assert_eq!(soon(answers).await.unwrap(), Some(vec![1]));
 }
 
 #[tokio::test(start_paused = true)]

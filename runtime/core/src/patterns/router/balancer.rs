@@ -61,7 +61,16 @@ pub(super) enum Tier {
 impl Tier {
     /// Returns the first tier that has a target, or else the last one.
     pub(super) fn of<T: Target>(targets: &[T]) -> Self {
-        let has_target = |tier: &Self| targets.iter().any(|target| tier.admits(target));
+        Self::first(|tier| targets.iter().any(|target| tier.admits(target)))
+    }
+
+    /// Like [`of`](Self::of), but without the target that is asking, which cannot answer itself.
+    pub(super) fn for_ask<T: Target>(targets: &[T]) -> Self {
+        let others = || targets.iter().filter(|target| !target.is_current());
+        Self::first(|tier| others().any(|target| tier.admits(target)))
+    }
+
+    fn first(has_target: impl Fn(&Self) -> bool) -> Self {
         let first = [Self::Eligible, Self::Recycled]
             .into_iter()
             .find(has_target);
@@ -167,11 +176,24 @@ impl Balancer {
         }
     }
 
-    /// Selects the next target, skipping those for which `is_excepted` returns `true`.
+    /// Selects the target of an ask, which is never the one that is asking.
+    pub(super) fn choose_for_ask<T: Target>(
+        &self,
+        key: Option<u64>,
+        targets: &[T],
+    ) -> Option<usize> {
+        self.choose(key, targets, Tier::for_ask, |index| {
+            targets[index].is_current()
+        })
+    }
+
+    /// Selects the next target, skipping those for which `is_excepted` returns `true`. If none is
+    /// eligible, it selects from the tier that `fallback` returns.
     pub(super) fn choose<T: Target>(
         &self,
         key: Option<u64>,
         targets: &[T],
+        fallback: impl FnOnce(&[T]) -> Tier,
         is_excepted: impl Fn(usize) -> bool,
     ) -> Option<usize> {
         // Relaxed: only the addition has to be atomic.
@@ -196,7 +218,7 @@ impl Balancer {
             candidates.near_alone = false;
         }
         choose(self.routing, draw, &candidates).or_else(|| {
-            candidates.tier = Tier::of(targets);
+            candidates.tier = fallback(targets);
             choose(self.routing, draw, &candidates)
         })
     }

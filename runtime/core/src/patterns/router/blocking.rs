@@ -123,7 +123,7 @@ impl<M: Send + 'static> Router<M> {
 
         let workers = self.targets();
         let balancer = self.balancer();
-        let chosen = balancer.choose(key, &workers, |index| workers[index].is_current());
+        let chosen = balancer.choose_for_ask(key, &workers);
         let worker = &workers[chosen.ok_or(BlockingAskError::NotEligible)?];
 
         // The call counts toward the worker's load and its ejection, like any other ask.

@@ -131,7 +131,7 @@ pub(super) fn queue<R: Routes>(
         // A keyed message always uses the policy, so that all senders select the same substitute
         // for its owner.
         let next = if key.is_some() || passed_over.len() < CHOICES {
-            balancer.choose(key, targets, |index| {
+            balancer.choose(key, targets, Tier::of, |index| {
                 passed_over.contains(&index) || is_unreachable(index)
             })
         } else {
@@ -202,7 +202,7 @@ where
 {
     let targets = router.targets();
     let balancer = router.balancer();
-    match balancer.choose(key, &targets, |index| targets[index].is_current()) {
+    match balancer.choose_for_ask(key, &targets) {
         Some(index) => ask_target(router, &targets[index], terms, question).await,
         None => {
             coop::cooperate(1).await;
