@@ -206,3 +206,10 @@ async fn shutdown_continues_after_killing_its_caller() {
     assert_eq!(soon(ender.closed()).await.kind(), "killed");
     assert_eq!(soon(older.closed()).await.kind(), "shutdown");
 }
+
+#[test]
+fn default_seed_is_not_the_process_id_that_containers_share() {
+    let seed = System::new("a").seed();
+    assert_ne!(seed, u64::from(std::process::id()));
+    assert_eq!(System::new("b").seed(), seed);
+}

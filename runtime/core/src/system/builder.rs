@@ -6,7 +6,7 @@ use std::{
 };
 
 use tokio::runtime::Handle;
-use treewarden_base::env;
+use treewarden_base::{env, random::fresh_seed};
 
 use super::{Inner, System};
 use crate::{
@@ -113,11 +113,12 @@ impl SystemBuilder {
     /// Creates the system. Nothing is spawned or installed.
     pub fn build(self) -> System {
         // `env::seeded` returns a reproducible number in a simulation, and `None` outside one. The
-        // process ID is the fallback so that processes on one host make different choices.
+        // fallback is random, because the processes of containers have the same process ID.
+        static PROCESS_SEED: OnceLock<u64> = OnceLock::new();
         let seed = self
             .seed
             .or_else(env::seeded)
-            .unwrap_or_else(|| std::process::id().into());
+            .unwrap_or_else(|| *PROCESS_SEED.get_or_init(fresh_seed));
 
         System {
             inner: Arc::new(Inner {
