@@ -143,3 +143,35 @@ async fn reload_ends_a_drain_only_if_the_file_has_begun_it() {
     drained.await.unwrap();
     assert_eq!(reload(50).await, 0);
 }
+
+#[cfg(feature = "file")]
+#[tokio::test]
+async fn uncordon_restores_the_configured_health() {
+    let folder = temp_dir();
+    let file = folder.path().join("node.toml");
+    let text = |health: u8| {
+        format!(
+            "cluster = 'test'\nnode = 'a'\nplaintext_links_on_loopback = true\n[metadata]\nhealth_percent = {health}"
+        )
+    };
+    let after_drain = async |node: &Node| {
+        let agent = node.agent();
+        let drained = agent.change_metadata(|metadata| metadata.health_percent = 0);
+        drained.await.unwrap();
+        node.uncordon().await.unwrap();
+        agent.metadata().health_percent
+    };
+
+    let config = NodeConfig::from_toml(&text(30)).unwrap().key(crate::key());
+    let node = test_node::start_with("a", config).await;
+    assert_eq!(after_drain(&node).await, 30);
+
+    std::fs::write(&file, text(30)).unwrap();
+    let config = NodeConfig::from_file(&file).unwrap().key(crate::key());
+    let node = test_node::start_with("a", config).await;
+    for (reloaded, expected) in [(60, 60), (0, 100)] {
+        std::fs::write(&file, text(reloaded)).unwrap();
+        act(&node, "node", "reload").await;
+        assert_eq!(after_drain(&node).await, expected);
+    }
+}

@@ -138,6 +138,8 @@ struct Inner {
     readiness: Readiness,
     elections: Elections,
     is_stopped_by_owner: bool,
+    /// The health that the node was started with.
+    initial_health_percent: u8,
     /// Whether `supervisor::run` keeps this node running, and will shut it down.
     is_held: AtomicBool,
     /// Keeps a held node attached to its system after its handle was dropped.
@@ -219,6 +221,7 @@ impl Node {
         // The metadata needs the bound port. `into_agent` consumes the configuration, so everything
         // else is copied out first.
         let metadata = config.metadata_at(local_addr);
+        let initial_health_percent = metadata.health_percent;
         let is_secondary = config.is_secondary;
         let is_stopped_by_owner = config.is_stopped_by_owner;
         let entries_max = config.directory_entries_max;
@@ -305,6 +308,7 @@ impl Node {
             seeds,
             is_secondary,
             is_stopped_by_owner,
+            initial_health_percent,
             is_held: AtomicBool::new(false),
             attachment: OnceLock::new(),
             directory: directory.clone(),

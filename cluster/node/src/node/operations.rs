@@ -40,6 +40,8 @@ impl Node {
     /// Returns this node to service after it was [cordoned](Self::cordon) or drained. Otherwise it
     /// has no effect.
     ///
+    /// A drained node returns to its configured health, or to 100 if that is 0.
+    ///
     /// # Errors
     ///
     /// Returns a [`CallError`] if the node is not running. Nothing is changed then.
@@ -99,10 +101,14 @@ impl Inner {
         if !self.is_out_of_service() {
             return Ok(());
         }
+        let health_percent = match self.configured_health_percent() {
+            0 => 100,
+            configured => configured,
+        };
         let uncordon = |metadata: &mut Metadata| {
             metadata.values.remove(CORDON);
             if metadata.is_draining() {
-                metadata.health_percent = 100;
+                metadata.health_percent = health_percent;
             }
         };
         self.agent.change_metadata(uncordon).await?;
@@ -110,6 +116,18 @@ impl Inner {
             SystemEvent::new("node", keys::event::NODE_UNCORDONED, "back in service")
         });
         Ok(())
+    }
+
+    fn configured_health_percent(&self) -> u8 {
+        #[cfg(feature = "file")]
+        if let Some(reloaded) = self
+            .file
+            .as_ref()
+            .and_then(super::file::Kept::reloaded_health)
+        {
+            return reloaded;
+        }
+        self.initial_health_percent
     }
 
     /// Returns whether the node is cordoned or draining.

@@ -30,6 +30,7 @@ type Table = BTreeMap<String, String>;
 pub(in crate::node) struct Kept {
     path: PathBuf,
     holds: Mutex<(Table, Metadata)>,
+    reloaded_health: Mutex<Option<u8>>,
 }
 
 /// The file that a configuration was read from, if any. Its `Debug` output is constant, so that
@@ -69,11 +70,18 @@ impl Kept {
         Self {
             path: path.to_owned(),
             holds: Mutex::new((table, metadata)),
+            reloaded_health: Mutex::default(),
         }
     }
 
     pub(in crate::node) fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// Returns the file's health if a reload has changed it. Otherwise the health at the start
+    /// applies, which the program may have set over that of the file.
+    pub(in crate::node) fn reloaded_health(&self) -> Option<u8> {
+        *self.reloaded_health.locked()
     }
 
     /// Reads the file again, and validates it as at startup.
@@ -104,6 +112,9 @@ impl Kept {
         holds
             .0
             .extend(fields.filter(|(name, _)| name.starts_with(LIVE)));
+        if holds.1.health_percent != version.metadata.health_percent {
+            *self.reloaded_health.locked() = Some(version.metadata.health_percent);
+        }
         holds.1 = version.metadata;
     }
 }
