@@ -289,10 +289,21 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
             })
         })?,
         None => {
-            let authority = Authority::generate(&cluster, plan.days.saturating_mul(10))?;
-
-            // The key is written first, because a later run requires it as soon as `ca.pem` exists.
-            put("ca-key.pem", &authority.issued().key, Access::Owner)?;
+            let days = plan.days.saturating_mul(10);
+            let authority = match read_if_there(&in_dir("ca-key.pem"))? {
+                // The key is left from an interrupted run.
+                Some(key) => {
+                    let key = private_key(&key)
+                        .map_err(|error| error.in_file(|_| in_dir("ca-key.pem")))?;
+                    Authority::self_signed(&cluster, key, Validity::Days(days))?
+                }
+                // The key is written first, because a later run requires it once `ca.pem` exists.
+                None => {
+                    let authority = Authority::generate(&cluster, days)?;
+                    put("ca-key.pem", &authority.issued().key, Access::Owner)?;
+                    authority
+                }
+            };
             put("ca.pem", &authority.issued().certificate, Access::Everybody)?;
             authority
         }
@@ -402,5 +413,35 @@ fn none_if_missing(path: &Path, error: io::Error) -> Result<Option<String>, Cert
             path: path.to_owned(),
             source: error,
         }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use treewarden_remote::transport::Credentials;
+
+    use super::*;
+
+    #[test]
+    fn run_that_has_written_only_the_key_of_the_ca_is_resumed() {
+        let dir = std::env::temp_dir().join(format!("treewarden-certs-{}", std::process::id()));
+        create_directory(&dir).unwrap();
+        let key = KeyPair::generate().unwrap().serialize_pem();
+        fs::write(dir.join("ca-key.pem"), &key).unwrap();
+
+        // The second run loads the CA that the first one has completed.
+        let outcomes = ["a", "b"].map(|node| {
+            let written = write(&Plan {
+                dir: dir.clone(),
+                cluster: None,
+                nodes: vec![node.to_owned()],
+                days: 30,
+            });
+            written.is_ok() && Credentials::from_dir(&dir, node).is_ok()
+        });
+        let kept = read(&dir.join("ca-key.pem")).unwrap();
+        fs::remove_dir_all(&dir).unwrap();
+        assert_eq!(outcomes, [true, true]);
+        assert_eq!(kept, key);
     }
 }
