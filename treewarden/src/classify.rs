@@ -180,10 +180,15 @@ fn retry_after(headers: &http::HeaderMap) -> Option<Duration> {
 /// |---|---|---|
 /// | `UNAVAILABLE` and `RESOURCE_EXHAUSTED` with a delay in `grpc-retry-pushback-ms` | not handled | yes |
 /// | The same with a negative delay, which forbids a retry | permanent | yes |
-/// | `RESOURCE_EXHAUSTED` without a delay, which can mean a quota or a size limit | permanent | yes |
+/// | `RESOURCE_EXHAUSTED` without a delay, which can mean a quota or a size limit | maybe handled | yes |
 /// | Any code after a refused connection | not handled | no |
-/// | `UNAVAILABLE`, `DEADLINE_EXCEEDED`, `CANCELLED`, `INTERNAL`, `UNKNOWN`, `DATA_LOSS` | maybe handled | no |
+/// | `UNAVAILABLE`, `DEADLINE_EXCEEDED`, `CANCELLED`, `INTERNAL`, `UNKNOWN`, `DATA_LOSS`, `OUT_OF_RANGE` | maybe handled | no |
+/// | `UNIMPLEMENTED` for a response in a compression that the client lacks | maybe handled | no |
 /// | Every other code | permanent | no |
+///
+/// tonic reports a response above its size limit as `OUT_OF_RANGE` or `RESOURCE_EXHAUSTED`, after
+/// the server has handled the request. If your service uses `OUT_OF_RANGE` for invalid input,
+/// classify that yourself, so that it does not count toward the breaker.
 #[cfg(feature = "tonic")]
 #[must_use]
 pub fn grpc(status: &tonic::Status) -> Failed {
@@ -200,18 +205,29 @@ pub fn grpc(status: &tonic::Status) -> Failed {
         (Code::Unavailable | Code::ResourceExhausted, Some(Some(ms))) => {
             Class::NotHandled.after(Duration::from_millis(ms.into()))
         }
-        (Code::Unavailable, Some(None)) | (Code::ResourceExhausted, _) => {
+        (Code::Unavailable | Code::ResourceExhausted, Some(None)) => {
             Class::Permanent.after(UNNAMED_DELAY)
         }
+        (Code::ResourceExhausted, None) => Class::MaybeHandled.after(UNNAMED_DELAY),
+        (Code::Unimplemented, _) if is_unknown_compression(status) => Class::MaybeHandled.into(),
         (
             Code::Unavailable
             | Code::DeadlineExceeded
             | Code::Cancelled
             | Code::Internal
             | Code::Unknown
-            | Code::DataLoss,
+            | Code::DataLoss
+            | Code::OutOfRange,
             _,
         ) => Class::MaybeHandled.into(),
         _ => Class::Permanent.into(),
     }
+}
+
+/// Returns whether the client has created this status for a response that it cannot decompress. The
+/// status then lists the client's encodings, and lacks the headers of a server's rejection.
+#[cfg(feature = "tonic")]
+fn is_unknown_compression(status: &tonic::Status) -> bool {
+    let metadata = status.metadata();
+    metadata.contains_key("grpc-accept-encoding") && !metadata.contains_key("content-type")
 }

@@ -82,7 +82,10 @@ fn grpc_code_and_pushback_decide_the_class() {
         (Code::Unavailable, Some("-1"), Permanent.after(ZERO)),
         (Code::Unavailable, None, MaybeHandled.into()),
         (Code::ResourceExhausted, Some("0"), NotHandled.after(ZERO)),
-        (Code::ResourceExhausted, None, Permanent.after(ZERO)),
+        (Code::ResourceExhausted, Some("-1"), Permanent.after(ZERO)),
+        (Code::ResourceExhausted, None, MaybeHandled.after(ZERO)),
+        (Code::OutOfRange, None, MaybeHandled.into()),
+        (Code::Unimplemented, None, Permanent.into()),
         (Code::DeadlineExceeded, None, MaybeHandled.into()),
         (Code::NotFound, None, Permanent.into()),
     ] {
@@ -93,6 +96,20 @@ fn grpc_code_and_pushback_decide_the_class() {
         }
         assert_eq!(classify::grpc(&status), expected, "{status}");
     }
+}
+
+#[test]
+fn grpc_response_in_an_unknown_compression_was_maybe_handled() {
+    // tonic's client creates this status when it cannot decompress a response.
+    let mut status = Status::unimplemented("");
+    let metadata = status.metadata_mut();
+    metadata.insert("grpc-accept-encoding", "identity".parse().unwrap());
+    assert_eq!(classify::grpc(&status), MaybeHandled.into());
+
+    // A server's own rejection arrives with the headers of its response.
+    let metadata = status.metadata_mut();
+    metadata.insert("content-type", "application/grpc".parse().unwrap());
+    assert_eq!(classify::grpc(&status), Permanent.into());
 }
 
 #[test]
