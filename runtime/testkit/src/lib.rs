@@ -124,7 +124,8 @@
 //! **Limits.** A schedule varies which task runs at each await, and an actor handles one message
 //! per turn. It does not preempt code between awaits, as threads do. Use loom or shuttle for that.
 //! A run replays only if it depends on nothing but the seed, so it must not use other threads, I/O,
-//! the real clock or hash map order. A failure that does not replay is reported as such.
+//! the real clock, hash map order or a `select!` without `biased`. A failure that does not replay is
+//! reported as such.
 //!
 #![doc = include_str!("../docs/helpers.md")]
 #![forbid(unsafe_code)]

@@ -311,3 +311,25 @@ fn only_env_systems_have_a_task_scheduler() {
         assert!(!System::new("other").has_task_scheduler());
     });
 }
+
+#[test]
+fn tasks_that_a_watch_channel_wakes_replay() {
+    // The channel wakes its receivers in an order that tokio chooses at random.
+    let body = |env: Env| async move {
+        let (sender, receiver) = tokio::sync::watch::channel(());
+        let wait = |mut receiver: tokio::sync::watch::Receiver<()>| {
+            env.spawn(async move { receiver.changed().await.unwrap() })
+        };
+        let tasks: Vec<_> = (0..4).map(|_| wait(receiver.clone())).collect();
+        tokio::time::sleep(SECOND).await;
+        sender.send(()).unwrap();
+        for task in tasks {
+            task.await.unwrap();
+        }
+    };
+    for seed in 0..10 {
+        let runs = (0..10).flat_map(|_| Seeds::range(seed..seed + 1).runs(body));
+        let fingerprints: BTreeSet<_> = runs.map(|run| run.fingerprint).collect();
+        assert_eq!(fingerprints.len(), 1, "seed {seed}");
+    }
+}

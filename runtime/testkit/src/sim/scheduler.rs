@@ -43,6 +43,8 @@ struct State {
     /// The priority of each task, if this run uses priorities.
     priorities: Option<HashMap<u64, u64>>,
     tasks: u64,
+    /// Sorted by task number, because the order of registration can be random: a tokio `watch`
+    /// channel wakes its receivers in a random order.
     waiting: Vec<(u64, Waker)>,
     turn: Turn,
     runner: Option<Waker>,
@@ -134,9 +136,9 @@ impl Scheduler {
             state.turn = Turn::Taken(number);
             return true;
         }
-        match state.waiting.iter_mut().find(|(n, _)| *n == number) {
-            Some((_, known)) => known.clone_from(waker),
-            None => state.waiting.push((number, waker.clone())),
+        match state.waiting.binary_search_by_key(&number, |(n, _)| *n) {
+            Ok(index) => state.waiting[index].1.clone_from(waker),
+            Err(index) => state.waiting.insert(index, (number, waker.clone())),
         }
         state.wake_runner();
         false
@@ -181,7 +183,7 @@ impl State {
                 best.1
             }
         };
-        let (number, waker) = self.waiting.swap_remove(chosen);
+        let (number, waker) = self.waiting.remove(chosen);
         self.turn = Turn::Given(number);
         self.given += 1;
         self.fingerprint = mix(self.fingerprint ^ number);
