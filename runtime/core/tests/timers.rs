@@ -505,3 +505,26 @@ async fn many_simultaneous_timers_yield_to_other_tasks() {
     }
     assert!(most_at_once < 1000, "{most_at_once}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn handler_that_sets_a_timer_and_blocks_delays_no_other_timer() {
+    let system = System::new("test");
+    let (blocker, _) = clock(&system);
+    let (other, mut told) = clock(&system);
+    let (is_blocking, blocked) = tokio::sync::oneshot::channel();
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let block = set(move |cx| {
+        let timer = cx.send_after(3600 * SECOND, Msg::Tick("later"));
+        is_blocking.send(()).unwrap();
+        let _ = released.recv();
+        timer
+    });
+    blocker.tell(block).await.unwrap();
+    blocked.await.unwrap();
+
+    let soon = set(|cx| cx.send_after(Duration::from_millis(1), Msg::Tick("tick")));
+    other.tell(soon).await.unwrap();
+    let tick = tokio::time::timeout(20 * SECOND, told.0.recv()).await;
+    drop(release);
+    assert!(tick.unwrap().unwrap().starts_with("tick@"));
+}

@@ -120,11 +120,13 @@ impl AlarmQueue {
 
         if let Some(sleeper) = sleeper {
             sleeper.wake();
+            share_woken_task();
         }
         if !was_driven {
             let driver = Driver(Some(self.clone()));
             // The caller creates the sleep, so that it is the one to panic if time is not enabled.
             task::detach(driver.run(Box::pin(sleep(WAIT_MAX))));
+            share_woken_task();
         }
         alarm
     }
@@ -139,6 +141,7 @@ impl AlarmQueue {
 
         if let Some(sleeper) = sleeper {
             sleeper.wake();
+            share_woken_task();
         }
     }
 
@@ -176,6 +179,19 @@ impl AlarmQueue {
 impl State {
     fn first(&self) -> Option<Alarm> {
         self.alarms.last_key_value().map(|(alarm, _)| alarm.0)
+    }
+}
+
+/// Lets any worker run the task that the caller has just woken or spawned.
+///
+/// Tokio keeps a worker's latest task in its LIFO slot, from which no other worker steals. A handler
+/// that blocks would hold up a driver there, and with it the timers of other actors. An empty task
+/// takes the slot instead.
+fn share_woken_task() {
+    if let Ok(runtime) = Handle::try_current()
+        && runtime.metrics().num_workers() > 1
+    {
+        task::detach(async {});
     }
 }
 

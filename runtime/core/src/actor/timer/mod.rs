@@ -3,7 +3,8 @@
 //! A timer belongs to the incarnation that created it. It is cancelled when that incarnation ends,
 //! and the next incarnation does not handle its queued message. Each timer has one reserved slot
 //! beyond the mailbox's capacity. Its message therefore never waits and is never refused, and
-//! memory stays bounded.
+//! memory stays bounded. In a FIFO mailbox, a queued timer message still counts toward the length
+//! that senders compare with the capacity.
 //!
 //! Timers use tokio's clock, rounded up to the millisecond, so they follow a paused clock. The
 //! timers of an actor fire in the order of their due times, and then in the order in which they were
@@ -199,7 +200,7 @@ impl<A: Actor> Context<A> {
 
     /// Sends a message to this actor unless another one arrives first, like `receive ... after` in
     /// Erlang or the timeout that a `gen_server` returns. The time counts from the end of this
-    /// handler.
+    /// handler. After another message, the timer still counts as active until it is due or cancelled.
     pub fn receive_timeout(&mut self, after: Duration, message: A::Msg) -> Timer {
         self.cell.core.watch_idleness();
         let plan = Plan::Receive {

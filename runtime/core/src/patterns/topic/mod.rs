@@ -107,15 +107,20 @@ impl<T: Clone + Send + 'static> Topic<T> {
 
     /// Sends a message to every subscriber.
     ///
-    /// Subscribers with capacity receive it first, in the order in which they subscribed, and
-    /// before the message of any later publish. With more than 4096 subscribers, the future yields
-    /// to other tasks in between. It then waits concurrently for the full subscribers whose policy
-    /// is to wait.
+    /// Subscribers with capacity receive it first, in the order in which they subscribed. With more
+    /// than 4096 subscribers, the future yields to other tasks in between. It then waits concurrently
+    /// for the full subscribers whose policy is to wait, also for one that unsubscribes in the
+    /// meantime.
+    ///
+    /// Like a tell, the future may yield before its first delivery, so concurrent publishes have no
+    /// order. A publish that starts after that delivery does not overtake it at a subscriber with
+    /// capacity.
     ///
     /// # Cancel safety
     ///
     /// If the future is dropped after its first delivery, all subscribers with capacity still
-    /// receive the message. Those that are full miss it.
+    /// receive the message. Those for which it was to wait do not. As with a dropped tell, they are
+    /// not counted as having missed it.
     pub async fn publish(&self, message: T) -> Published {
         cooperate(1 + self.subscribers() / DELIVERIES_PER_MESSAGE).await;
 
