@@ -100,7 +100,8 @@ impl<T> WaitGraph<T> {
         // Each round excludes a wait that can still end, so the loop is finite.
         while search.follows(first) {
             let mut cycle = vec![first];
-            cycle.extend(search.path(&self.awaited_by(first), first.waiter)?);
+            let goal = HashSet::from([first.waiter]);
+            cycle.extend(search.path(&self.awaited_by(first), &goal)?);
             match cycle.iter().find(|wait| !search.is_closed(**wait)) {
                 Some(open) => search.excluded.insert(*open),
                 None => return Some(cycle),
@@ -144,19 +145,33 @@ impl<T> Search<'_, T> {
     fn is_closed(&self, wait: WaitId) -> bool {
         let awaited = self.graph.awaited_by(wait);
         // The caller has already found the path of a single waiter.
-        awaited.len() == 1
-            || awaited
-                .iter()
-                .all(|other| self.path(&[*other], wait.waiter).is_some())
+        if awaited.len() == 1 {
+            return true;
+        }
+
+        // Every waiter on a path leads back as well, so later searches can stop there.
+        let mut leading_back = HashSet::from([wait.waiter]);
+        for other in awaited {
+            let Some(path) = self.path(&[other], &leading_back) else {
+                return false;
+            };
+            leading_back.extend(path.iter().map(|step| step.waiter));
+        }
+        true
     }
 
-    /// Returns the waits on a shortest path from one of `starts` to `goal`, by breadth-first search.
-    fn path(&self, starts: &[Waiter], goal: Waiter) -> Option<Vec<WaitId>> {
+    /// Returns the waits on a shortest path from one of `starts` to one of `goals`, by breadth-first
+    /// search.
+    fn path(&self, starts: &[Waiter], goals: &HashSet<Waiter>) -> Option<Vec<WaitId>> {
         let mut reached_by: HashMap<Waiter, Option<WaitId>> =
             starts.iter().map(|start| (*start, None)).collect();
         let mut queue: VecDeque<Waiter> = starts.iter().copied().collect();
+        let mut found = starts.iter().copied().find(|start| goals.contains(start));
 
-        while !reached_by.contains_key(&goal) {
+        let goal = loop {
+            if let Some(goal) = found {
+                break goal;
+            }
             let waits = self.graph.waits_of(queue.pop_front()?);
             for wait in waits.filter(|wait| self.follows(*wait)) {
                 for next in self.graph.awaited_by(wait) {
@@ -164,9 +179,10 @@ impl<T> Search<'_, T> {
                         queue.push_back(next);
                         Some(wait)
                     });
+                    found = found.or(goals.get(&next).copied());
                 }
             }
-        }
+        };
 
         let backward = std::iter::successors(reached_by[&goal], |wait| reached_by[&wait.waiter]);
         let mut path: Vec<_> = backward.collect();
@@ -228,6 +244,27 @@ mod tests {
         assert_eq!(cycle(&graph, three_tasks), None, "a third task is running");
         graph.remove(second_task);
         assert_eq!(cycle(&graph, back), None);
+    }
+
+    #[test]
+    fn search_is_linear_in_the_tasks_of_two_actors() {
+        let count = 200;
+        let mut graph = Graph::default();
+        let [first, _] = [(1, 2), (2, 1)].map(|(actor, other)| {
+            for number in 0..count as u64 {
+                let task = Waiter::Task { actor, number };
+                graph.add(task, Awaited::Actors(vec![other]), true);
+            }
+            graph.add(Waiter::Actor(actor), Awaited::Tasks { actor, count }, true)
+        });
+
+        let visits = std::cell::Cell::new(0);
+        let found = graph.cycle_from(first, &|_| {
+            visits.set(visits.get() + 1);
+            true
+        });
+        assert_eq!(found.map(|cycle| cycle.len()), Some(4));
+        assert!(visits.get() < 10 * count, "{}", visits.get());
     }
 
     #[test]
