@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, atomic::Ordering};
 
 use treewarden_base::sync::MutexExt;
 
-use self::offer::{Offer, Offered, QueuedPass};
+use self::offer::{Offer, Offered, Queued};
 use self::subscribers::{Subscriber, Subscribers};
 use crate::actor::recipient::Recipient;
 use crate::base::criticality::Criticality;
@@ -69,7 +69,7 @@ struct Inner<T> {
     name: Arc<str>,
     subscribers: Mutex<Subscribers<T>>,
     /// The publishes that have yielded before they reached all subscribers, oldest first.
-    passes: Mutex<VecDeque<Arc<Mutex<QueuedPass<T>>>>>,
+    passes: Mutex<VecDeque<Arc<dyn Queued<T>>>>,
 }
 
 /// The result of publishing a message.

@@ -47,7 +47,7 @@ struct Pass<T> {
 }
 
 /// A pass in the queue of its topic, with what another publisher needs to advance it.
-pub(super) struct QueuedPass<T> {
+struct QueuedPass<T> {
     pass: Pass<T>,
     message: T,
     span: Span,
@@ -115,6 +115,21 @@ impl<T: Clone + Send + 'static> QueuedPass<T> {
     }
 }
 
+/// A [`QueuedPass`] behind a trait, so that a topic is `Send` and `Sync` for any type of message.
+pub(super) trait Queued<T>: Send + Sync {
+    /// Advances the pass by a slice, and returns whether it is finished. Returns `None` if another
+    /// publisher is advancing it.
+    fn try_advance(&self, topic: &Topic<T>) -> Option<bool>;
+}
+
+impl<T: Clone + Send + 'static> Queued<T> for Mutex<QueuedPass<T>> {
+    fn try_advance(&self, topic: &Topic<T>) -> Option<bool> {
+        let mut pass = self.try_locked()?;
+        pass.advance(topic, SLICE);
+        Some(pass.is_finished())
+    }
+}
+
 /// The publisher's hold on its queued pass. Dropping it finishes the pass without yielding.
 pub(super) struct Sliced<'a, T: Clone + Send + 'static> {
     topic: &'a Topic<T>,
@@ -158,13 +173,12 @@ impl<T: Clone + Send + 'static> Topic<T> {
         let Some(oldest) = self.inner.passes.locked().front().cloned() else {
             return false;
         };
-        let Some(mut pass) = oldest.try_locked() else {
+        let Some(is_finished) = oldest.try_advance(self) else {
             return false;
         };
-        pass.advance(self, SLICE);
 
         let mut passes = self.inner.passes.locked();
-        if pass.is_finished()
+        if is_finished
             && passes
                 .front()
                 .is_some_and(|first| Arc::ptr_eq(first, &oldest))
