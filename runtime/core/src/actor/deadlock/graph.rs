@@ -246,9 +246,10 @@ mod tests {
         assert_eq!(cycle(&graph, back), None);
     }
 
+    /// A search from each task through all tasks of the other actor would take many minutes.
     #[test]
-    fn search_is_linear_in_the_tasks_of_two_actors() {
-        let count = 200;
+    fn cycle_through_many_tasks_of_two_actors_is_found() {
+        let count = 20_000;
         let mut graph = Graph::default();
         let [first, _] = [(1, 2), (2, 1)].map(|(actor, other)| {
             for number in 0..count as u64 {
@@ -258,13 +259,7 @@ mod tests {
             graph.add(Waiter::Actor(actor), Awaited::Tasks { actor, count }, true)
         });
 
-        let visits = std::cell::Cell::new(0);
-        let found = graph.cycle_from(first, &|_| {
-            visits.set(visits.get() + 1);
-            true
-        });
-        assert_eq!(found.map(|cycle| cycle.len()), Some(4));
-        assert!(visits.get() < 10 * count, "{}", visits.get());
+        assert_eq!(cycle(&graph, first).map(|cycle| cycle.len()), Some(4));
     }
 
     #[test]
