@@ -344,7 +344,7 @@ mod tests {
         let mut last = Sweeper {
             list: Arc::downgrade(list),
         };
-        assert!(!last.sweep().await, "nobody is left");
+        assert!(!last.sweep().await, "the list is empty");
         list.add(&actor.cell);
         drop(last);
         assert!(list.is_swept.load(Ordering::SeqCst));

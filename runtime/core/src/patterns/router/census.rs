@@ -28,7 +28,8 @@ pub(super) struct Census {
 }
 
 impl Census {
-    /// Counts anew if `targets` is another list than last time. No health may be locked.
+    /// Recounts the ejections if the list of targets has been replaced. The caller must not hold
+    /// the lock of any target's health.
     pub(super) fn follow<T: Target>(&mut self, targets: &Targets<T>) {
         let list = Arc::downgrade(targets);
         let counted = self
