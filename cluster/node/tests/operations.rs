@@ -204,6 +204,35 @@ async fn a_node_that_drains_does_the_work_of_its_singletons_until_it_leaves() {
 }
 
 #[tokio::test]
+async fn retiring_node_answers_an_ask_that_arrives_during_its_handover() {
+    let (a, _) = start("a", &[]).await;
+    let clerk = a.system().spawn(Clerk::default());
+    a.expose("late", &clerk).unwrap();
+    let mut election = a.singleton("work", at_once());
+    soon(election.next()).await;
+    let (b, _) = start("b", &[&a]).await;
+    let late: RemoteRef<Desk> = b.remote(&a.id(), "late");
+
+    let ask = async {
+        assert_eq!(election.next().await, Some(SingletonCommand::Stop));
+        let open_after_the_announcement = async {
+            wait_for_asks_in_hand(&a, 1).await;
+            election.stopped();
+            while desk(&b, &a.id()).tell(Desk::Open).await.is_ok() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+
+            // A node that does not wait closes its links in this time.
+            tokio::time::sleep(Duration::from_millis(200)).await;
+            clerk.tell(Desk::Open).await.unwrap();
+        };
+        tokio::join!(late.ask(Desk::Ask), open_after_the_announcement).0
+    };
+    let (drained, answer) = soon(async { tokio::join!(a.retire(Duration::MAX), ask) }).await;
+    assert_eq!((answer, drained), (Ok(42), Drained { asks_left: 0 }));
+}
+
+#[tokio::test]
 async fn cancelled_leave_restarts_the_singletons() {
     let (a, _) = start("a", &[]).await;
     let mut election = a.singleton("work", at_once());

@@ -715,7 +715,11 @@ impl Inner {
     async fn end(&self) {
         self.elections.hand_over().await.make_permanent();
         let _leaving = groups::drain::Leaving::announce(&self.directory).await;
+        self.close_and_leave().await;
+    }
 
+    /// Completes a shutdown, after the handover and the announcement.
+    async fn close_and_leave(&self) {
         // Other nodes drop their links when they learn of the leave, so the links finish first.
         self.links.shutdown().await;
 

@@ -1,13 +1,17 @@
 //! Operations on a running node: cordoning, uncordoning and graceful retirement.
 
-use std::time::Duration;
+use std::{
+    pin::{Pin, pin},
+    time::Duration,
+};
 
-use tokio::time::sleep;
+use tokio::time::{Sleep, sleep};
 use treewarden_runtime::{SystemEvent, keys};
 
 use super::{Inner, Node};
 use crate::{
     agent::CallError,
+    groups::drain::Leaving,
     membership::{CORDON, Metadata},
 };
 
@@ -60,15 +64,16 @@ impl Node {
     /// [health](crate::membership::Metadata::health_percent) to 0. It waits until its actors have
     /// replied to all remote asks, or until `timeout` has passed. Asks that arrive in the meantime
     /// are still handled. The node then [shuts down](Self::shutdown), which hands over its
-    /// singletons, writes the queued messages and leaves the cluster.
+    /// singletons, writes the queued messages and leaves the cluster. Asks that arrive before the
+    /// other nodes have learned of the shutdown get the rest of `timeout`.
     ///
     /// The node does not wait for tells. A sender that needs to know that a message was handled
     /// uses [`deliver`](crate::remote::RemoteRef::deliver).
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped while it waits, the node keeps running with its singletons, but
-    /// gets no new work.
+    /// If the future is dropped while it waits, the node keeps running, and keeps or restarts its
+    /// singletons, but gets no new work.
     pub async fn retire(&self, timeout: Duration) -> Drained {
         self.inner.retire(timeout).await
     }
@@ -148,17 +153,31 @@ impl Inner {
         if let Err(error) = self.agent.change_metadata(drain).await {
             tracing::debug!(%error, "failed to announce that this node is draining");
         }
-        let all_answered = async {
-            while self.links.counters().asks_in_hand() > 0 {
-                sleep(LOOK_INTERVAL).await;
-            }
-        };
-        // After a timeout, the remaining asks are reported in `asks_left`.
-        let _ = tokio::time::timeout(timeout, all_answered).await;
+
+        let mut overdue = pin!(sleep(timeout));
+        self.wait_for_replies(overdue.as_mut()).await;
+
         // Stop the singletons only now, because other members start them only after the leave.
-        let _handed_over = self.elections.hand_over().await;
+        let handed_over = self.elections.hand_over().await;
+
+        // Names and references keep sending asks until the announcement has reached their nodes.
+        let _leaving = Leaving::announce(&self.directory).await;
+        self.wait_for_replies(overdue).await;
+
         let asks_left = self.links.counters().asks_in_hand();
-        self.end().await;
+        handed_over.make_permanent();
+        self.close_and_leave().await;
         Drained { asks_left }
+    }
+
+    /// Waits until all asks of other nodes have their replies, or the time is `overdue`.
+    async fn wait_for_replies(&self, mut overdue: Pin<&mut Sleep>) {
+        while self.links.counters().asks_in_hand() > 0 {
+            tokio::select! {
+                biased;
+                () = &mut overdue => return,
+                () = sleep(LOOK_INTERVAL) => {}
+            }
+        }
     }
 }
