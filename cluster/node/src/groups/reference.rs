@@ -2,10 +2,10 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
-use treewarden_runtime::{ActorRef, Deliver, Recipient, RecipientTell, Reply, TellError};
+use treewarden_runtime::{ActorRef, Deliver, Recipient, RecipientTell, Reply, Tell, TellError};
 
-use super::entry::Address;
-use crate::remote::{RemoteAskError, RemoteMessage, RemoteRef, RemoteTellError};
+use super::{calls::DirectTell, entry::Address};
+use crate::remote::{RemoteAskError, RemoteMessage, RemoteRef, RemoteTell, RemoteTellError};
 
 /// A reference to a local or remote actor that was found by name or in a group.
 ///
@@ -46,8 +46,14 @@ impl<M: RemoteMessage> ClusterRef<M> {
     /// If the future is dropped, the message is either already queued or dropped.
     pub async fn tell(&self, message: M) -> Result<(), ClusterTellError<M>> {
         match self {
-            Self::Local(actor) => actor.tell(message).await.map_err(ClusterTellError::Local),
-            Self::Remote(actor) => actor.tell(message).await.map_err(ClusterTellError::Remote),
+            Self::Local(actor) => {
+                let tell = DirectTell::new(actor.tell(message), Tell::cancel);
+                tell.await.map_err(ClusterTellError::Local)
+            }
+            Self::Remote(actor) => {
+                let tell = DirectTell::new(actor.tell(message), RemoteTell::cancel);
+                tell.await.map_err(ClusterTellError::Remote)
+            }
         }
     }
 

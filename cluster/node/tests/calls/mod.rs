@@ -5,10 +5,15 @@ mod names;
 mod references;
 mod shapes;
 
+use std::num::NonZeroU64;
+use std::time::Duration;
+
 use treewarden_cluster::Node;
 use treewarden_cluster::groups::{BlockingCallError, ClusterTellError};
 use treewarden_cluster::remote::{RemoteAskError, RemoteTellError};
-use treewarden_runtime::{ActorRef, Context, MonitorEvent, Reply, Router, Routing};
+use treewarden_runtime::{
+    ActorRef, Context, Mailbox, MessageContext, MonitorEvent, Reply, Router, Routing, SpawnOptions,
+};
 use treewarden_test_node::start;
 use treewarden_test_support::{DEADLINE, soon, until};
 
@@ -71,6 +76,11 @@ impl Desk {
     #[ask]
     fn exits(&self) -> Vec<String> {
         self.exits.clone()
+    }
+
+    #[ask]
+    fn request_id(&self) -> Option<NonZeroU64> {
+        MessageContext::inherited()?.request_id()
     }
 }
 
@@ -155,7 +165,7 @@ async fn blocking_calls_end_at_their_timeout_and_never_block_async_code() {
     let told = desk.add(1).blocking(DEADLINE);
     assert!(matches!(told, Err(BlockingCallError::InAsyncContext)));
 
-    let short = std::time::Duration::from_millis(5);
+    let short = Duration::from_millis(5);
     on_thread(move || {
         assert!(matches!(
             desk.add(1).blocking(short),
@@ -167,6 +177,29 @@ async fn blocking_calls_end_at_their_timeout_and_never_block_async_code() {
         ));
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn blocking_tell_that_times_out_is_never_handled() {
+    let node = start("a", &[]).await;
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let actor = node.system().spawn_with(options, Desk::default()).unwrap();
+    node.groups().register("desk", &actor).unwrap();
+    node.groups().join("desks", &actor).unwrap();
+
+    let clients: [DeskClient; 3] = [
+        actor.into(),
+        node.groups().named("desk").into(),
+        node.groups().router("desks", Routing::RoundRobin).into(),
+    ];
+    let mut accepted = 0;
+    for desk in clients {
+        // The actor frees capacity all the time, so it sometimes does so at the moment of a timeout.
+        let caller = desk.clone();
+        let is_accepted = move |_: &u32| caller.add(1).blocking(Duration::ZERO).is_ok();
+        accepted += on_thread(|| (0..50_000).filter(is_accepted).count()).await;
+        assert_eq!(soon(desk.total()).await, Ok(accepted as u64), "{desk:?}");
+    }
 }
 
 #[tokio::test]

@@ -14,7 +14,7 @@ use treewarden_runtime::{
     plumbing::{block_on, is_async_context},
 };
 
-use super::{ActorHandle, HandleAsk, HandleTell, Route};
+use super::{ActorHandle, HandleAsk, HandleTell, Route, tell::Withdrawal};
 use crate::{
     groups::{ClusterRef, ClusterTellError},
     remote::{RemoteAskError, RemoteMessage},
@@ -51,19 +51,30 @@ impl<M: RemoteMessage> HandleTell<'_, M> {
     /// # Errors
     ///
     /// See [`BlockingCallError`]. In async code, the tell fails if it would have to wait.
-    pub fn blocking(self, timeout: Duration) -> Result<(), BlockingCallError<ClusterTellError<M>>> {
+    ///
+    /// The worker of a local router can still take the message at the moment of such a failure or of
+    /// a timeout. [`Router::blocking_tell`](treewarden_runtime::Router::blocking_tell) rules that out.
+    pub fn blocking(
+        mut self,
+        timeout: Duration,
+    ) -> Result<(), BlockingCallError<ClusterTellError<M>>> {
         let may_block = !is_async_context();
         let runtime = self.handle.runtime();
         let _entered = runtime.as_ref().map(Handle::enter);
 
         // A tell that is already queued can yield once, so the first poll does not count.
-        let mut tell = pin!(unconstrained(self));
-        let mut wait = |timeout| block_on(&mut |cx| tell.as_mut().poll(cx), timeout);
+        let mut tell = unconstrained(&mut self);
+        let mut wait = |timeout| block_on(&mut |cx| Pin::new(&mut tell).poll(cx), timeout);
         let timeout = if may_block { timeout } else { Duration::ZERO };
-        match wait(Duration::ZERO).or_else(|| wait(timeout)) {
-            Some(told) => told.map_err(BlockingCallError::Failed),
-            None if may_block => Err(BlockingCallError::Timeout),
-            None => Err(BlockingCallError::InAsyncContext),
+        if let Some(told) = wait(Duration::ZERO).or_else(|| wait(timeout)) {
+            return told.map_err(BlockingCallError::Failed);
+        }
+
+        // The receiver can take a waiting message until the moment of its withdrawal.
+        match self.withdraw() {
+            Withdrawal::TooLate => Ok(()),
+            Withdrawal::Done if may_block => Err(BlockingCallError::Timeout),
+            Withdrawal::Done => Err(BlockingCallError::InAsyncContext),
         }
     }
 }
