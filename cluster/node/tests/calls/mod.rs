@@ -203,6 +203,18 @@ async fn blocking_tell_that_times_out_is_never_handled() {
 }
 
 #[tokio::test]
+async fn blocking_ask_through_a_local_router_sends_its_context() {
+    let router = Router::new(Routing::RoundRobin);
+    router.add(treewarden_runtime::System::new("test").spawn(Desk::default()));
+    let desk = DeskClient::from(router);
+
+    let id = NonZeroU64::new(7).unwrap();
+    let context = MessageContext::new().with_request_id(id);
+    let seen = on_thread(move || desk.request_id().context(context).blocking(DEADLINE));
+    assert_eq!(seen.await, Ok(Some(id)));
+}
+
+#[tokio::test]
 async fn client_of_a_local_actor_has_blocking_calls_too() {
     struct Sum(u64);
 

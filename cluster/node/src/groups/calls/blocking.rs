@@ -10,7 +10,7 @@ use std::{
 
 use tokio::{runtime::Handle, task::coop::unconstrained};
 use treewarden_runtime::{
-    AskError, BlockingAskError,
+    AskError, BlockingAskError, MessageContext,
     plumbing::{block_on, is_async_context},
 };
 
@@ -109,7 +109,14 @@ impl<M: RemoteMessage, T: Send + 'static> HandleAsk<'_, M, T> {
                     None => ask.blocking(timeout),
                 }
             }
-            Route::Router(router) => router.blocking_ask(self.question.take()?, timeout),
+            Route::Router(router) => {
+                let question = self.question.take()?;
+                let ask = || router.blocking_ask(question, timeout);
+                match self.terms.context.take() {
+                    Some(context) => with_context(context, ask),
+                    None => ask(),
+                }
+            }
             _ => return None,
         };
         Some(answer.map_err(|error| match error {
@@ -129,6 +136,12 @@ impl<M: RemoteMessage, T: Send + 'static> HandleAsk<'_, M, T> {
         block_on(&mut |cx| Pin::new(&mut ask).poll(cx), limit)
             .unwrap_or(Err(AskError::Timeout.into()))
     }
+}
+
+/// Calls `send` so that its messages inherit `context`.
+fn with_context<T>(context: MessageContext, send: impl FnOnce() -> T) -> T {
+    let mut scoped = pin!(context.scope(async { send() }));
+    block_on(&mut |cx| scoped.as_mut().poll(cx), Duration::ZERO).expect("the future never waits")
 }
 
 impl<M: RemoteMessage> ActorHandle<M> {
