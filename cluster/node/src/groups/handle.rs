@@ -48,8 +48,8 @@ pub(super) struct State {
     /// The members that do not know the [flush](drain) request. They would count each further one as
     /// misdirected, and raise an alert.
     pub(super) without_flush: Vec<NodeId>,
-    /// The paths of the singleton trees that run on this node, each with a trailing slash.
-    singleton_trees: Vec<String>,
+    /// The singleton trees that run on this node.
+    singleton_trees: Vec<Arc<MarkedTree>>,
     /// The local singletons by name, for the time before and after they hold that name.
     singletons: HashMap<String, LocalSingleton>,
     pub(super) subscribers: Subscribers,
@@ -104,15 +104,11 @@ impl State {
         true
     }
 
-    fn register(&mut self, name: &str, target: &str, path: &str) -> Result<(), GroupError> {
+    fn register(&mut self, name: &str, target: &str, is_singleton: bool) -> Result<(), GroupError> {
         if let Some(claimant) = self.replica.local_claimant(name) {
             self.withdraw_if_gone(&self.replica.at(claimant));
         }
 
-        let is_singleton = self
-            .singleton_trees
-            .iter()
-            .any(|tree| path.starts_with(tree));
         let claimed_ms = if is_singleton {
             CLAIMED_BY_SINGLETON
         } else {
@@ -128,18 +124,23 @@ pub(super) struct Nameless<M> {
     pub(super) has_withdrawn: bool,
 }
 
+struct MarkedTree {
+    /// The path of the tree, with a trailing slash.
+    prefix: String,
+    /// Returns whether a path with that prefix belongs to another tree with the same name.
+    is_foreign: Box<dyn Fn(&str) -> bool + Send + Sync>,
+}
+
 /// Marks a tree as a running singleton until it is dropped.
 struct SingletonTree {
     directory: Arc<Directory>,
-    prefix: String,
+    tree: Arc<MarkedTree>,
 }
 
 impl Drop for SingletonTree {
     fn drop(&mut self) {
         let trees = &mut self.directory.locked().singleton_trees;
-        if let Some(position) = trees.iter().position(|tree| *tree == self.prefix) {
-            trees.swap_remove(position);
-        }
+        trees.retain(|tree| !Arc::ptr_eq(tree, &self.tree));
     }
 }
 
@@ -363,19 +364,38 @@ impl ClusterGroups {
         name: &str,
         actor: &ActorRef<M>,
     ) -> Result<(), GroupError> {
-        let path = actor.path();
-        self.enter(actor, |state, target| state.register(name, target, &path))
+        let is_singleton = self.is_in_singleton_tree(&actor.path());
+        self.enter(actor, |state, target| {
+            state.register(name, target, is_singleton)
+        })
+    }
+
+    fn is_in_singleton_tree(&self, path: &str) -> bool {
+        let state = self.directory.locked();
+        let has_prefix = |tree: &&Arc<MarkedTree>| path.starts_with(&tree.prefix);
+        let trees = Vec::from_iter(state.singleton_trees.iter().filter(has_prefix).cloned());
+        drop(state);
+
+        // This takes the locks of supervisors, so it follows the release of the directory's lock.
+        trees.iter().any(|tree| !(tree.is_foreign)(path))
     }
 
     /// Gives precedence to the names that actors below `path` register, until the result is dropped.
+    ///
+    /// Several roots can have one path. `is_foreign` excludes the actors of the others by their paths.
     #[doc(hidden)]
     #[must_use]
-    pub fn mark_singleton_tree(&self, path: &str) -> impl Send + use<> {
+    pub fn mark_singleton_tree(
+        &self,
+        path: &str,
+        is_foreign: Box<dyn Fn(&str) -> bool + Send + Sync>,
+    ) -> impl Send + use<> {
         let prefix = format!("{path}/");
-        self.directory.locked().singleton_trees.push(prefix.clone());
+        let tree = Arc::new(MarkedTree { prefix, is_foreign });
+        self.directory.locked().singleton_trees.push(tree.clone());
         SingletonTree {
             directory: self.directory.clone(),
-            prefix,
+            tree,
         }
     }
 

@@ -89,7 +89,9 @@ pub(super) async fn serve<M: RemoteMessage>(
     node.groups().hint_own_key(name, Arc::new(is_own_key));
 
     // The name of a bucket may still be visible at its previous holder.
-    let _name_precedence = node.groups().mark_singleton_tree(&ingress_parent(name));
+    let _name_precedence = node
+        .groups()
+        .mark_singleton_tree(&ingress_parent(name), Box::new(|_| false));
 
     // The coordinator checks the role. Here, a missing role would be reported as a vacancy.
     let config = SingletonConfig {

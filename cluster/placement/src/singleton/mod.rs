@@ -13,7 +13,9 @@ use treewarden_cluster::{
     groups::ClusterGroups,
     singleton::{SingletonCommand, SingletonElection, SingletonOptions, Term},
 };
-use treewarden_runtime::{ExitReason, Failure, MetricFamily, Setup, System, SystemEvent};
+use treewarden_runtime::{
+    ExitReason, Failure, LookupError, MetricFamily, Setup, System, SystemEvent,
+};
 use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree, keys};
 
 pub use self::actor::Singleton;
@@ -167,6 +169,19 @@ impl LastTree {
         drop(previous);
     }
 
+    /// Returns a function that tells whether a path leads into another root than this tree.
+    fn foreign_paths(&self) -> Box<dyn Fn(&str) -> bool + Send + Sync> {
+        let last_tree = self.clone();
+        Box::new(move |path| {
+            let tree = last_tree.0.locked().clone();
+            tree.is_some_and(|tree| {
+                // The system comes first, so that a child that is just being added is not foreign.
+                tree.system().find(path).is_some()
+                    && matches!(tree.actor::<()>(path), Err(LookupError::NotFound { .. }))
+            })
+        })
+    }
+
     pub(crate) async fn ended(&self) {
         let tree = self.0.locked().clone();
         if let Some(tree) = tree {
@@ -217,10 +232,14 @@ async fn serve(
                     let supervisor = make(term, deposed.clone());
 
                     // The mark comes first, because an actor may register as soon as it is launched.
-                    name_precedence = Some(groups.mark_singleton_tree(&supervisor.root_path()));
+                    let launched = LastTree::default();
+                    let is_foreign = launched.foreign_paths();
+                    name_precedence = Some(groups.mark_singleton_tree(&supervisor.root_path(), is_foreign));
 
                     // Do not wait for the start, because a stop may arrive before it completes.
-                    last_tree.set(tree.0.insert(supervisor.launch(&system)?));
+                    let running = tree.0.insert(supervisor.launch(&system)?);
+                    launched.set(running);
+                    last_tree.set(running);
                     held.set(true);
                 }
                 Some(SingletonCommand::Stop) => {

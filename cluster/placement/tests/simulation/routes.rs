@@ -1,13 +1,17 @@
 //! Group routers, names and drains, beside nodes that are dead or hang.
 
+use std::future::ready;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::groups::GroupError;
 use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
 use treewarden_runtime::Routing;
+use treewarden_supervisor::{Child, Supervisor};
 
 use super::cluster::{Cluster, Kind, SECOND};
-use super::program::{Job, WORKERS, WhichTerm, Worker};
+use super::program::{Job, LEADER, WORKERS, WhichTerm, Worker};
 
 pub(super) fn three_nodes() -> Cluster {
     let mut cluster = Cluster::new(0, 3, Duration::ZERO);
@@ -134,4 +138,29 @@ fn call_by_name_that_is_no_longer_polled_blocks_no_other() {
     });
     cluster.join(calling);
     cluster.until_counted(2);
+}
+
+#[test]
+fn tree_with_the_name_of_a_singleton_takes_no_name_from_another_node() {
+    let mut cluster = three_nodes();
+    let holder = cluster.journal.terms.locked()[0].machine;
+    cluster.on((holder + 1) % 3, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal));
+        program.node.groups().register("taken", &worker).unwrap();
+    });
+    cluster.run_for(SECOND);
+
+    let registered = cluster.on(holder, async |program| {
+        let journal = program.journal;
+        let worker = Child::actor("worker", move |_| ready(Ok(Worker(journal.clone()))));
+        let tree = Supervisor::one_for_one(LEADER).child(worker);
+        let tree = tree.start(program.node.system()).await.unwrap();
+
+        let worker = tree.actor::<Job>("worker").unwrap();
+        program.node.groups().register("taken", &worker)
+    });
+    assert!(
+        matches!(registered, Err(GroupError::NameTaken { .. })),
+        "{registered:?}"
+    );
 }
