@@ -344,7 +344,8 @@ pub(super) async fn follow(
     }
 }
 
-/// The announcement that all actors of this node stop. Dropping it withdraws the announcement.
+/// The announcement that all actors of this node stop. Dropping it withdraws the announcement,
+/// unless another leave is in progress.
 pub(crate) struct Leaving(Arc<Directory>);
 
 impl Leaving {
@@ -356,7 +357,7 @@ impl Leaving {
         }
 
         let leaving = Self(directory.clone());
-        directory.set_stopped(WHOLE_NODE, true);
+        directory.change_leaves(|leaves| *leaves += 1);
         let deadline = Instant::now() + LEAVE_TIMEOUT;
         let is_busy =
             || Instant::now() < deadline && actors.iter().any(|actor| actor.has_messages());
@@ -367,7 +368,7 @@ impl Leaving {
 
 impl Drop for Leaving {
     fn drop(&mut self) {
-        self.0.set_stopped(WHOLE_NODE, false);
+        self.0.change_leaves(|leaves| *leaves -= 1);
     }
 }
 

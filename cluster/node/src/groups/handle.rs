@@ -48,6 +48,8 @@ pub(super) struct State {
     /// The members that do not know the [flush](drain) request. They would count each further one as
     /// misdirected, and raise an alert.
     pub(super) without_flush: Vec<NodeId>,
+    /// The number of leaves and shutdowns that have [announced](drain::Leaving) this node's stop.
+    leaves: usize,
     /// The singleton trees that run on this node.
     singleton_trees: Vec<Arc<MarkedTree>>,
     /// The local singletons by name, for the time before and after they hold that name.
@@ -151,6 +153,7 @@ impl Directory {
                 replica,
                 locals: HashMap::new(),
                 without_flush: Vec::new(),
+                leaves: 0,
                 singleton_trees: Vec::new(),
                 singletons: HashMap::new(),
                 subscribers: Subscribers::default(),
@@ -195,6 +198,15 @@ impl Directory {
 
     pub(super) fn set_stopped(&self, target: &str, is_stopped: bool) {
         self.with(|state| state.set_stopped(target, is_stopped));
+        self.wake.notify_one();
+    }
+
+    /// Changes the number of leaves in progress. This node is announced as stopped while it has any.
+    pub(super) fn change_leaves(&self, change: impl FnOnce(&mut usize)) {
+        self.with(|state| {
+            change(&mut state.leaves);
+            state.set_stopped(WHOLE_NODE, state.leaves > 0);
+        });
         self.wake.notify_one();
     }
 

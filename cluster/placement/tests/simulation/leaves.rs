@@ -121,3 +121,25 @@ fn new_reference_to_a_node_that_has_left_returns_its_first_tell() {
         "{told:?}"
     );
 }
+
+#[test]
+fn cancelled_leave_keeps_the_announcement_of_a_shutdown() {
+    let mut cluster = three_nodes();
+    let worker = worker(&cluster, 1, 2);
+
+    // Both calls wait for a confirmation from the stalled node.
+    cluster.stall_links(0, true);
+    let node = cluster.program(2).node.clone();
+    let shutdown = cluster.spawn(2, async move { node.shutdown().await });
+    cluster.on(2, async |program| {
+        timeout(SECOND, program.node.leave()).await.unwrap_err();
+    });
+    cluster.run_for(SECOND / 2);
+
+    let told = cluster.on(1, async move |_| worker.tell(Job::Count).await);
+    assert!(
+        matches!(told, Err(RemoteTellError::NodeDown(_))),
+        "{told:?}"
+    );
+    cluster.join(shutdown);
+}
