@@ -20,7 +20,7 @@ use super::{Admission, Inner};
 use crate::{
     NEIGHBORS,
     agent::{AgentHandle, Events},
-    membership::{Event, MemberInfo, NodeId, State},
+    membership::{Event, MemberInfo, Metadata, NodeId, State},
     remote::{Directory, Links, Location},
 };
 
@@ -113,6 +113,33 @@ fn tell(links: &Links, agent: &AgentHandle, event: Event, has_missed_some: bool)
         Event::Rejoined { .. } => links.begin_boot(agent.id()),
         _ => {}
     }
+}
+
+/// Publishes this node's TCP address again whenever the program replaces the metadata without one.
+/// Other nodes could open no further link to this one.
+pub(super) fn keep_address(node: &Arc<Inner>) {
+    let address = node.agent.metadata().stream_addr;
+    let mut changes = node.agent.metadata_changes();
+    let node = Arc::downgrade(node);
+    task::detach(async move {
+        while changes.changed().await.is_ok() {
+            let Some(agent) = node.upgrade().map(|node| node.agent.clone()) else {
+                return;
+            };
+            if agent.metadata().stream_addr.is_some() {
+                continue;
+            }
+
+            let restore = |metadata: &mut Metadata| {
+                metadata.stream_addr = metadata.stream_addr.or(address);
+            };
+            if let Err(error) = agent.change_metadata(restore).await {
+                tracing::warn!(%error, "failed to publish this node's address with its new metadata");
+                // The agent signals a refused change too.
+                changes.mark_unchanged();
+            }
+        }
+    });
 }
 
 /// Checks whether the hosts of suspected members refuse connections, which detects an exited

@@ -44,7 +44,7 @@ use treewarden_runtime::{
 };
 
 use self::{
-    bridge::{Members, look_at_suspects, tell_links},
+    bridge::{Members, keep_address, look_at_suspects, tell_links},
     readiness::Readiness,
 };
 use crate::{
@@ -337,6 +337,7 @@ impl Node {
             look,
         ));
         task::detach(tell_links(Arc::downgrade(&inner), events));
+        keep_address(&inner);
         observe::show_figures(Arc::downgrade(&inner));
         readiness::start(&inner);
         actions::offer(&inner);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::groups::GroupError;
+use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
 use treewarden_runtime::Routing;
 use treewarden_supervisor::{Child, Supervisor};
@@ -17,6 +18,14 @@ pub(super) fn three_nodes() -> Cluster {
     let mut cluster = Cluster::new(0, 3, Duration::ZERO);
     (0..3).for_each(|machine| cluster.start(machine, Kind::Candidate));
     cluster.until_serving();
+    cluster
+}
+
+/// Starts three nodes that have not called each other's actors, so only their control lanes are open.
+fn three_idle_nodes() -> Cluster {
+    let mut cluster = Cluster::new(0, 3, Duration::ZERO);
+    (0..3).for_each(|machine| cluster.start(machine, Kind::Plain));
+    cluster.run_for(3 * SECOND);
     cluster
 }
 
@@ -163,4 +172,21 @@ fn tree_with_the_name_of_a_singleton_takes_no_name_from_another_node() {
         matches!(registered, Err(GroupError::NameTaken { .. })),
         "{registered:?}"
     );
+}
+
+#[test]
+fn node_stays_callable_after_its_metadata_was_replaced() {
+    let mut cluster = three_idle_nodes();
+    let host = cluster.on(1, async |program| {
+        let agent = program.node.agent();
+        agent.set_metadata(Metadata::default()).await.unwrap();
+        program.node.id()
+    });
+    cluster.run_for(3 * SECOND);
+
+    cluster.on(2, async move |program| {
+        let worker = program.node.remote(&host, WORKERS);
+        worker.tell(Job::Count).await.unwrap();
+    });
+    cluster.until_counted(1);
 }
