@@ -212,3 +212,19 @@ async fn the_work_moves_when_its_host_loses_the_role() {
     );
     b.shutdown().await;
 }
+
+#[tokio::test]
+async fn work_that_has_stopped_on_its_own_begins_again() {
+    let node = test_node::start("a", &[]).await;
+    let mut election = node.singleton("work", SingletonConfig::new(Duration::ZERO));
+    let mut epochs = Vec::new();
+    while epochs.len() < 2 {
+        let command = tokio::time::timeout(LIMIT, election.next()).await.unwrap();
+        if let Some(SingletonCommand::Begin(term)) = command {
+            epochs.push(term.epoch);
+        }
+        election.stopped();
+        assert!(!election.is_working());
+    }
+    assert!(epochs[0] < epochs[1]);
+}

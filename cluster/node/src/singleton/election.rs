@@ -310,10 +310,15 @@ impl SingletonElection {
     }
 
     /// Reports that the work has stopped, and releases its lease if it has one.
+    ///
+    /// If the work has ended without a [`Stop`](SingletonCommand::Stop), this ends the term too. The
+    /// next term can begin at once, so pause before the next call of [`next`](Self::next) if the work
+    /// has failed.
     pub fn stopped(&mut self) {
         if let Some(claim) = &mut self.claim {
             claim.release(&self.active_work);
         }
+        self.machine.revoke();
         self.machine.stopped();
         self.set_running(false);
         self.publish();

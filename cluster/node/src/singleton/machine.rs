@@ -221,7 +221,7 @@ impl Machine {
         self.phase = Phase::Working;
     }
 
-    /// Stops the work because the lease has ended, regardless of which member is the oldest.
+    /// Stops the work because it or its lease has ended, regardless of which member is the oldest.
     pub fn revoke(&mut self) -> Option<SingletonCommand> {
         (self.phase == Phase::Working).then(|| {
             self.phase = Phase::Stopping;
