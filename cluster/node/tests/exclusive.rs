@@ -9,6 +9,7 @@ use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
 use treewarden_cluster::Node;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
 use treewarden_test_node::start;
+use treewarden_test_support::until;
 
 use crate::server::{Fault, Server};
 
@@ -202,4 +203,26 @@ async fn if_the_oldest_member_cannot_reach_the_provider_another_one_stands_in() 
     let (last, _first) = timeout(LIMIT, asks).await.unwrap().unwrap();
     assert!(last > stand_in);
     work.await.unwrap();
+}
+
+#[tokio::test]
+async fn member_stands_in_although_the_margin_is_zero() {
+    let server = Server::new();
+    let closed = Arc::new(Way {
+        server: server.clone(),
+        is_open: AtomicBool::new(false),
+    });
+    let without_margin = |lease: Arc<dyn Lease>| {
+        let config = SingletonConfig::new(Duration::ZERO);
+        config.exclusive(lease).ttl(TTL / 4)
+    };
+
+    // Only a cluster of three or more checks the contact with a majority.
+    let a = start("a", &[]).await;
+    let _oldest = a.singleton("work", without_margin(closed));
+    let b = start("b", &[&a]).await;
+    let _c = start("c", &[&a]).await;
+    until("all to join", || b.members().len() == 2).await;
+
+    begins(&mut b.singleton("work", without_margin(server))).await;
 }

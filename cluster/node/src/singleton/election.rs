@@ -511,7 +511,7 @@ impl SingletonElection {
             let could_work = state == State::Alive && is_candidate && self.machine.is_free();
             let not_down = elders.iter().filter(|elder| !elder.state.is_down());
             let elders = could_work.then(|| not_down.count());
-            let contact = self.machine.config().contact;
+            let contact = self.contact.period();
             claim.ask_out_of_turn(self.started.elapsed(), elders, &self.agent, contact);
         }
 

@@ -43,6 +43,7 @@ const CONTACT_LEAST: Duration = Duration::from_millis(100);
 /// The election's handle to the task. Dropping it stops the task.
 #[derive(Debug)]
 pub(super) struct QuorumContact {
+    period: Duration,
     part: watch::Sender<Part>,
     heir: watch::Sender<Option<NodeId>>,
     seen: watch::Receiver<Seen>,
@@ -58,22 +59,29 @@ struct Seen {
 
 impl QuorumContact {
     pub(super) fn new(agent: AgentHandle, contact: Duration) -> Self {
+        let period = contact.max(CONTACT_LEAST);
         let (part, parts) = watch::channel(Part::Bystander);
         let (seeing, seen) = watch::channel(Seen::default());
         let heir = watch::Sender::new(None);
         let checks = Checks {
             agent,
-            contact: contact.max(CONTACT_LEAST),
+            contact: period,
             heir: heir.subscribe(),
             seeing,
         };
         task::detach(checks.run(parts));
         Self {
+            period,
             part,
             heir,
             seen,
             losses: 0,
         }
+    }
+
+    /// Returns the period within which a majority must have responded.
+    pub(super) fn period(&self) -> Duration {
+        self.period
     }
 
     /// Sets this member's role in the election.
