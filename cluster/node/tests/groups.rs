@@ -8,7 +8,7 @@ use treewarden_cluster::{
     groups::{Change, GroupError},
     remote::RemoteMessage,
 };
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, SlowSubscriber};
 use treewarden_test_node as test_node;
 
 /// A timeout against hangs. Nothing here should take nearly this long.
@@ -200,4 +200,37 @@ async fn limit_of_entries_is_a_setting() {
         node.groups().join("two", &greeter),
         Err(GroupError::TooManyEntries)
     );
+}
+
+#[tokio::test]
+async fn topic_outlives_the_runtime_of_its_first_user() {
+    struct Reader(tokio::sync::mpsc::UnboundedSender<u32>);
+
+    impl Actor for Reader {
+        type Msg = u32;
+        type Error = Failure;
+
+        async fn handle(&mut self, number: u32, _: &mut Context<Self>) -> Result<(), Failure> {
+            Ok(self.0.send(number)?)
+        }
+    }
+
+    let (a, _) = start("a", &[]).await;
+    let (b, _) = start("b", &[&a]).await;
+    let create_topic = || {
+        let runtime = tokio::runtime::Builder::new_current_thread().build();
+        let topic = async { a.topic::<u32>("news") };
+        runtime.unwrap().block_on(topic).unwrap()
+    };
+    let topic = std::thread::scope(|scope| scope.spawn(create_topic).join().unwrap());
+
+    let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
+    let reader = a.system().spawn(Reader(sender));
+    let subscribed = topic.subscribe(reader.recipient(), SlowSubscriber::Wait);
+    subscribed.unwrap();
+    until(&b, "the subscription", count("~topic/news", 1)).await;
+
+    b.topic::<u32>("news").unwrap().publish(7).await;
+    let number = tokio::time::timeout(SAFETY_NET, received.recv()).await;
+    assert_eq!(number, Ok(Some(7)));
 }

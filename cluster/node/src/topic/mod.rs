@@ -155,6 +155,10 @@ impl Node {
         let group = format!("{GROUP_PREFIX}{name}");
         let local = self.system().topic(format!("{group}@{}", self.id()));
         let local = local.map_err(|_| other_type())?;
+
+        // The relay lasts as long as the node. The caller may have a shorter-lived runtime, or none.
+        let links = self.links().weak().upgrade();
+        let _entered = links.as_ref().map(|links| links.runtime().enter());
         let relay = Relay(local.clone());
         let relay = crate::internal::spawn(self.system(), &format!("topic/{name}"), relay);
         // The drains of the subscribers need the relay, also in a shutdown of the system.
