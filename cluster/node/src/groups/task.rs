@@ -3,7 +3,10 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tokio::time::{Instant, sleep_until};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep_until},
+};
 use treewarden_runtime::ActorRef;
 
 use super::{entry::Standing, gossip::Gossip, handle::Directory};
@@ -41,6 +44,7 @@ pub(crate) async fn run(
     directory: Arc<Directory>,
     actor: ActorRef<Request>,
     mut events: Events,
+    mut metadata_changes: watch::Receiver<()>,
     members: impl Look,
 ) {
     let began = Instant::now();
@@ -84,6 +88,8 @@ pub(crate) async fn run(
             event = events.next() => if event.is_none() {
                 break;
             },
+            // No event reports a change of this node's own metadata, such as a cordon.
+            Ok(()) = metadata_changes.changed() => {}
             () = directory.wake.notified() => {}
             () = sleep_until(began + due.unwrap_or(SYNC_INTERVAL)) => {}
         }

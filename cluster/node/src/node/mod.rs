@@ -334,6 +334,7 @@ impl Node {
             directory,
             directory_actor,
             inner.agent.subscribe(),
+            inner.agent.metadata_changes(),
             look,
         ));
         task::detach(tell_links(Arc::downgrade(&inner), events));

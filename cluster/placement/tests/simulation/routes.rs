@@ -175,6 +175,27 @@ fn tree_with_the_name_of_a_singleton_takes_no_name_from_another_node() {
 }
 
 #[test]
+fn router_skips_the_members_of_its_own_node_right_after_a_cordon() {
+    let mut cluster = three_nodes();
+    cluster.on(0, async |program| {
+        let node = program.node;
+        let router = node.groups().router::<Job>(WORKERS, Routing::RoundRobin);
+        let eligible = || router.members().iter().filter(|m| m.is_eligible).count();
+        sleep(SECOND).await;
+
+        for _ in 0..3 {
+            node.cordon("new disk").await.unwrap();
+            sleep(SECOND / 100).await;
+            assert_eq!(eligible(), 2);
+
+            node.uncordon().await.unwrap();
+            sleep(SECOND / 100).await;
+            assert_eq!(eligible(), 3);
+        }
+    });
+}
+
+#[test]
 fn node_stays_callable_after_its_metadata_was_replaced() {
     let mut cluster = three_idle_nodes();
     let host = cluster.on(1, async |program| {
