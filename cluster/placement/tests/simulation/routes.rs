@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::groups::GroupError;
+use treewarden_cluster::groups::{GroupError, WaitLimits};
 use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
 use treewarden_runtime::Routing;
@@ -172,6 +172,26 @@ fn tree_with_the_name_of_a_singleton_takes_no_name_from_another_node() {
         matches!(registered, Err(GroupError::NameTaken { .. })),
         "{registered:?}"
     );
+}
+
+#[test]
+fn call_by_name_that_may_not_wait_still_opens_the_link() {
+    let mut cluster = three_idle_nodes();
+    cluster.on(1, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal));
+        program.node.groups().register("worker", &worker).unwrap();
+    });
+    cluster.run_for(SECOND);
+
+    cluster.on(2, async |program| {
+        let limits = WaitLimits::default().calls(0);
+        let worker = program.node.groups().named_with("worker", limits);
+        assert!(worker.tell(Job::Count).await.unwrap_err().is_full());
+
+        sleep(SECOND).await;
+        worker.tell(Job::Count).await.unwrap();
+    });
+    cluster.until_counted(1);
 }
 
 #[test]

@@ -6,7 +6,9 @@
 
 use std::{
     future::pending,
+    pin::pin,
     sync::{Arc, Mutex, Weak},
+    task::{Context, Waker},
     time::Duration,
 };
 
@@ -336,13 +338,25 @@ impl<M: RemoteMessage> Named<M> {
         // Without its node, a blocking caller has no runtime for the timer below.
         self.groups.directory.links().ok_or(NoHolder::ShutDown)?;
 
-        let _permit = self
-            .capacity
-            .try_acquire()
-            .map_err(|_| NoHolder::TooManyCalls)?;
+        let Ok(_permit) = self.capacity.try_acquire() else {
+            self.dial_unless_searching();
+            return Err(NoHolder::TooManyCalls);
+        };
         // The box keeps the future of a call that need not wait small.
         let found = Box::pin(timeout_at(deadline, self.await_search())).await;
         found.unwrap_or(Err(NoHolder::TimedOut))
+    }
+
+    /// Requests a link to the holder for later calls. If no call may wait, no search does that.
+    #[cold]
+    fn dial_unless_searching(&self) {
+        if self.search.locked().strong_count() > 0 {
+            return;
+        }
+        if let Some(ClusterRef::Remote(holder)) = self.running_holder() {
+            // The first poll starts the dial.
+            let _ = pin!(holder.connect()).poll(&mut Context::from_waker(Waker::noop()));
+        }
     }
 
     async fn await_search(self: &Arc<Self>) -> Result<Holder<M>, NoHolder> {
