@@ -172,6 +172,8 @@ impl NodeConfig {
     }
 
     /// Selects the membership timing for a type of network.
+    ///
+    /// A configuration from a TOML file keeps the timing of that file, so set `preset` there.
     pub fn preset(mut self, preset: Preset) -> Self {
         self.preset = preset;
         self
