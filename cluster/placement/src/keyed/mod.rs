@@ -164,8 +164,8 @@ impl<M: RemoteMessage> Keyed<M> {
         }
     }
 
-    /// Stops an actor that has had no call through its key for this long, and has no queued message
-    /// or unanswered ask. The stop can be a quarter of the timeout late.
+    /// Stops an actor that has had no call through its key for this long, and has no queued or
+    /// stashed message and no unanswered ask. The stop can be a quarter of the timeout late.
     ///
     /// By default, an idle actor keeps running.
     pub fn idle_timeout(mut self, timeout: Duration) -> Self {

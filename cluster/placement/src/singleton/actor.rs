@@ -237,7 +237,7 @@ impl NameHolder {
         let groups = self.node.groups();
         let finished = async {
             groups.finish_calls(&actor).await;
-            while actor.queue_depth() > 0 || actor.has_stashed() {
+            while actor.queue_depth() > 0 || actor.is_handling() || actor.has_stashed() {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };

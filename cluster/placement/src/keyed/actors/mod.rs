@@ -1,7 +1,7 @@
 //! [`Actors`], which starts, restarts and removes the actors of one bucket.
 //!
-//! One rule covers all exits: **an actor starts again if its mailbox has messages, and is removed
-//! otherwise.** The mailbox outlives the exit, so a call that races with a stop is not lost.
+//! One rule covers all exits: **an actor starts again if its mailbox or a kept stash has messages, and
+//! is removed otherwise.** The mailbox outlives the exit, so a call that races with a stop is not lost.
 //!
 //! An actor is not removed during a [delivery](deliveries).
 
@@ -194,7 +194,9 @@ impl<M: Send + 'static> Actors<M> {
         entry.is_failing = !has_started;
 
         let queued = entry.host.queue_depth();
-        let has_progressed = entry.progress.note_exit(entry.host.handled(), queued);
+        let handled = entry.host.handled();
+        let has_stashed = entry.actor.has_stashed();
+        let has_progressed = entry.progress.note_exit(handled, queued, has_stashed);
         if !has_started {
             self.back_off(key, entry, has_timed_out);
         } else if has_progressed {
@@ -315,19 +317,11 @@ impl<M: Send + 'static> Actors<M> {
 
     /// Stops the actors that have no work, and have had no call for `idle_time`.
     pub(super) fn stop_idle(&self, idle_time: Duration) {
-        self.stop_without_work(|entry, now| now.duration_since(entry.called_at) >= idle_time);
-    }
-
-    /// Stops the actors that have handled all of their calls, including the stashed ones.
-    pub(super) fn stop_finished(&self) {
-        self.stop_without_work(|entry, _| !entry.actor.has_stashed());
-    }
-
-    fn stop_without_work(&self, may_stop: impl Fn(&Entry<M>, Instant) -> bool) {
         let now = Instant::now();
         let state = self.state.locked();
         for (key, entry) in &state.entries {
-            if may_stop(entry, now) && !entry.has_work(now) && !state.backlogs.contains_key(key) {
+            let is_idle = now.duration_since(entry.called_at) >= idle_time;
+            if is_idle && !entry.has_work(now) && !state.backlogs.contains_key(key) {
                 entry.stop();
             }
         }
@@ -381,7 +375,8 @@ impl<M: Send + 'static> State<M> {
             return;
         }
 
-        let is_needed = entry.actor.queue_depth() > 0 && !entry.actor.is_gone();
+        let has_messages = entry.actor.queue_depth() > 0 || entry.actor.has_stashed();
+        let is_needed = has_messages && !entry.actor.is_gone();
         if self.is_interrupted
             || (entry.phase == Phase::Exited && !is_needed && !entry.is_receiving)
         {
@@ -424,6 +419,7 @@ impl<M: Send + 'static> Entry<M> {
             || self.is_receiving
             || self.actor.queue_depth() > 0
             || self.actor.is_handling()
+            || self.actor.has_stashed()
             || open_replies.any(|replies| replies.are_awaited(now))
     }
 

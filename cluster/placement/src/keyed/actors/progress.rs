@@ -1,7 +1,8 @@
 //! [`Progress`], which detects an actor that exits again and again without getting anywhere.
 //!
 //! An actor starts again while its mailbox has messages. That would never end for one that stops in
-//! `started`, or that sends itself a message there and exits because of that message.
+//! `started`, or that sends itself a message there and exits because of that message. The same
+//! applies to one that keeps its stash, and stashes the same messages again before each exit.
 
 /// What the incarnations of one address have handled.
 #[derive(Default)]
@@ -21,7 +22,8 @@ impl Progress {
 
     /// Records an exit, and returns whether the incarnation has made progress. `handled` counts the
     /// messages of all incarnations.
-    pub(super) fn note_exit(&mut self, handled: u64, queued: usize) -> bool {
+    pub(super) fn note_exit(&mut self, handled: u64, queued: usize, has_stashed: bool) -> bool {
+        let queued = queued + usize::from(has_stashed);
         let newly_handled = handled - std::mem::replace(&mut self.handled, handled);
         let inherited = std::mem::replace(&mut self.inherited, queued);
         let got_closer_to_a_call = newly_handled > 0 && self.until_last_call > 0;
@@ -30,6 +32,8 @@ impl Progress {
         self.until_last_call -= usize::from(got_closer_to_a_call);
         self.until_last_call = self.until_last_call.min(queued);
 
-        queued == 0 || got_closer_to_a_call || newly_handled > inherited as u64
+        // A message also counts as handled each time that it is stashed.
+        let has_handled_all = newly_handled > inherited as u64 && !has_stashed;
+        queued == 0 || got_closer_to_a_call || has_handled_all
     }
 }

@@ -27,6 +27,46 @@ fn call_that_races_with_a_stop_reaches_the_next_actor() {
 }
 
 #[test]
+fn kept_stash_reaches_the_next_actor() {
+    for end in [Msg::Crash, Msg::Stop] {
+        let mut game = Game::alone(|keyed| keyed);
+        game.on(0, async |rooms| {
+            for message in [Msg::Load(SECOND), Msg::Note(1), Msg::Note(2), end] {
+                rooms.of(KEPT).tell(message).await.unwrap();
+            }
+        });
+        game.cluster.run_for(2 * SECOND);
+        assert_eq!(game.notes(KEPT), [1, 2]);
+    }
+}
+
+#[test]
+fn actor_that_keeps_crashing_with_a_kept_stash_ends() {
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        rooms.of(STUCK).tell(Msg::Note(1)).await.unwrap();
+    });
+
+    game.cluster.run_for(2 * SECOND);
+    let starts = game.starts(STUCK);
+    assert!((5..10).contains(&starts), "{starts}");
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+    assert_eq!(game.dead_letters(0), 1);
+}
+
+#[test]
+fn actor_with_a_stashed_tell_is_not_idle() {
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND));
+    game.on(0, async |rooms| {
+        rooms.of("a").tell(Msg::Load(3 * SECOND)).await.unwrap();
+        rooms.of("a").tell(Msg::Note(1)).await.unwrap();
+    });
+    game.cluster.run_for(5 * SECOND);
+    assert_eq!(game.notes("a"), [1]);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
+
+#[test]
 fn call_that_races_with_an_idle_stop_is_handled() {
     let mut game = Game::alone(|keyed| keyed.idle_timeout(40 * MILLISECOND));
     game.log.locked().cleanup = 7 * MILLISECOND;

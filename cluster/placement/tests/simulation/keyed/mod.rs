@@ -18,7 +18,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
 use treewarden_placement::keyed::{Keyed, KeyedHandle};
-use treewarden_runtime::{Actor, Context, ExitReason, Failure, Reply};
+use treewarden_runtime::{Actor, Context, ExitReason, Failure, Reply, Stash};
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::Program;
@@ -41,6 +41,10 @@ const UNBORN: &str = "unborn";
 const CLOSED: &str = "closed";
 /// The actor of this key sends itself `Crash` in `started`.
 const DOOMED: &str = "doomed";
+/// The actor of this key keeps its stash across restarts.
+const KEPT: &str = "kept";
+/// Like [`KEPT`], but the actor loads from its start, and crashes instead of finishing that.
+const STUCK: &str = "stuck";
 
 /// More starts of one key are a loop, in which virtual time would never advance.
 const STARTS_MAX: usize = 1000;
@@ -60,7 +64,7 @@ enum Msg {
     Relay(ActorHandle<Msg>, Reply<Result<usize, String>>),
     /// Tells a note to this room. If that is returned, it becomes a note of the key [`RETURNED`].
     Pass(ActorHandle<Msg>, u32),
-    /// Takes this time, and is then appended to the log of its key.
+    /// Takes this time, and is then treated as a note.
     Work(Duration, u32),
     /// Starts a task that takes this time. Notes are stashed until it sends `Loaded`.
     Load(Duration),
@@ -139,6 +143,12 @@ impl Actor for Room {
         match &*self.key {
             CLOSED => cx.stop(),
             DOOMED => assert!(cx.myself().try_tell(Msg::Crash).is_ok()),
+            KEPT => cx.set_stash(Stash::default().kept_across_restarts()),
+            STUCK => {
+                cx.set_stash(Stash::default().kept_across_restarts());
+                self.is_loading = true;
+                cx.pipe(sleep(MILLISECOND), |()| Msg::Crash).await;
+            }
             _ => {}
         }
         Ok(())
@@ -158,7 +168,11 @@ impl Actor for Room {
             }
             Msg::Work(time, number) => {
                 sleep(time).await;
-                self.note(&self.key, number);
+                if self.is_loading {
+                    cx.stash(Msg::Note(number)).unwrap();
+                } else {
+                    self.note(&self.key, number);
+                }
             }
             Msg::Pass(other, number) => {
                 let told = other.tell(Msg::Note(number)).await;

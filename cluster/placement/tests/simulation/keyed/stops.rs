@@ -124,7 +124,9 @@ fn reply_whose_ask_has_timed_out_delays_no_stop() {
 
 #[test]
 fn handover_waits_for_stashed_tells() {
-    for is_singleton in [false, true] {
+    // With the longer time, the tell is in the handler when the handover begins.
+    let cases = [Duration::ZERO, SECOND / 2].map(|time| [(false, time), (true, time)]);
+    for (is_singleton, time) in cases.concat() {
         let mut game = Game::alone(|keyed| keyed);
         let log = game.log.clone();
         let rooms = game.rooms(0);
@@ -137,7 +139,7 @@ fn handover_waits_for_stashed_tells() {
                 program.tree.start_child(singleton).await.unwrap();
             }
             room.tell(Msg::Load(SECOND)).await.unwrap();
-            room.tell(Msg::Note(1)).await.unwrap();
+            room.tell(Msg::Work(time, 1)).await.unwrap();
         });
         game.stop_promptly(1, Stop::TreeFirst);
         assert_eq!(game.notes("a"), [1], "singleton: {is_singleton}");
