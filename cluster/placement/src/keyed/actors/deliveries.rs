@@ -1,15 +1,18 @@
 //! How a call gets from the ingress actor of its bucket into the mailbox of its key.
 //!
 //! The ingress actor never waits, because that would hold up the other keys. A call that finds the
-//! mailbox full joins the key's [`Backlog`], and a task moves that into the mailbox in order. While
-//! the backlog is long, the host holds the key's [`full_name`], so senders wait for a [`Turn`].
+//! mailbox full or closed joins the key's [`Backlog`], and a task moves that into the mailbox in order.
+//! While the backlog is long, the host holds the key's [`full_name`], so senders wait for a [`Turn`].
 
 use std::{
     collections::VecDeque,
     sync::{Arc, Weak},
 };
 
-use tokio::time::{Instant, sleep};
+use tokio::{
+    sync::oneshot,
+    time::{Instant, sleep},
+};
 use treewarden_base::{sync::MutexExt, task};
 use treewarden_cluster::{
     internal::{KeyedCall, OpenReplies, Turn, full_name},
@@ -20,7 +23,7 @@ use treewarden_runtime::{
     plumbing::guest::{self, Travelling},
 };
 
-use super::{Actors, Entry, Phase, Progress, log_limited};
+use super::{Actors, Entry, Phase, log_limited};
 
 /// From this length of a backlog until it is empty, senders wait for their turns.
 const BACKLOG_FULL: usize = 256;
@@ -186,7 +189,7 @@ impl<M: RemoteMessage> Actors<M> {
                 tokio::select! {
                     biased;
                     told = &mut tell => told,
-                    () = self.stall(key) => tell.await,
+                    () = self.stall(key, &receiver.actor) => tell.await,
                 }
             };
 
@@ -194,25 +197,29 @@ impl<M: RemoteMessage> Actors<M> {
                 return;
             };
             let reason = match error {
-                TellError::Stopped(_) if receiver.reopen() => None,
-                TellError::Stopped(_) => Some(DeadLetterReason::Stopped),
-                TellError::Gone(_) => Some(DeadLetterReason::Gone),
-                TellError::Full(_) | TellError::TooHeavy(_) => {
-                    Some(DeadLetterReason::DroppedNewest)
-                }
+                TellError::Stopped(_) => DeadLetterReason::Stopped,
+                TellError::Gone(_) => DeadLetterReason::Gone,
+                TellError::Full(_) | TellError::TooHeavy(_) => DeadLetterReason::DroppedNewest,
             };
             call.message = error.into_message();
-            if let Some(reason) = reason {
+            if reason != DeadLetterReason::Stopped || !receiver.wait_until_reopened().await {
                 break reason;
             }
         };
         self.discard(key, call, reason);
     }
 
-    /// Marks the key as stalled after the timeout. The time of a handover does not count.
-    async fn stall(&self, key: &str) {
+    /// Marks the key as stalled once its mailbox has not shrunk for the timeout. The time of a
+    /// handover does not count.
+    async fn stall(&self, key: &str, actor: &ActorRef<M>) {
         self.predecessors.wait_for(key).await;
-        sleep(self.settings.stall_timeout).await;
+        loop {
+            let queued = actor.queue_depth();
+            sleep(self.settings.stall_timeout).await;
+            if actor.queue_depth() >= queued {
+                break;
+            }
+        }
 
         if let Some(backlog) = self.state.locked().backlogs.get_mut(key) {
             backlog.is_stalled = true;
@@ -293,29 +300,25 @@ impl<M> Backlog<M> {
     }
 }
 
-impl<M: Send + 'static> Receiver<'_, M> {
-    /// Replaces a mailbox that was found closed, and returns whether another attempt can succeed.
-    fn reopen(&self) -> bool {
-        let mut state = self.actors.state.locked();
-        let Some(entry) = state.entries.get_mut(self.key) else {
-            return false;
-        };
-
-        // An exit since the start of this delivery has reopened the mailbox.
-        if entry.exits != self.exits {
-            return true;
+impl<M: RemoteMessage> Receiver<'_, M> {
+    /// Waits for the exit of an actor that has closed its mailbox to drain it, and returns whether
+    /// another attempt can succeed.
+    async fn wait_until_reopened(&self) -> bool {
+        let (signal, mut exited) = oneshot::channel();
+        match self.actors.state.locked().entries.get_mut(self.key) {
+            // An exit since the start of this delivery has reopened the mailbox.
+            Some(entry) if entry.exits != self.exits => return true,
+            Some(entry) if matches!(entry.phase, Phase::Starting | Phase::Running) => {
+                entry.exit_signal = Some(signal);
+            }
+            _ => return false,
         }
 
-        // The actor drains itself, so its successor needs another address.
-        let is_alive = matches!(entry.phase, Phase::Starting | Phase::Running);
-        let address = is_alive.then(|| self.actors.new_address(self.key));
-        let Some((actor, host)) = address.flatten() else {
-            return false;
-        };
-        entry.actor = actor;
-        entry.draining = Some(std::mem::replace(&mut entry.host, host));
-        entry.phase = Phase::Exited;
-        entry.progress = Progress::default();
+        tokio::select! {
+            biased;
+            _ = &mut exited => {}
+            () = self.actors.stall(self.key, &self.actor) => drop(exited.await),
+        }
         true
     }
 }

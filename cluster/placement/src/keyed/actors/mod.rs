@@ -66,9 +66,6 @@ struct State<M> {
 struct Entry<M> {
     actor: ActorRef<M>,
     host: HostHandle,
-    /// An earlier address of the key, which has closed its mailbox and works it off. The current
-    /// address starts after it.
-    draining: Option<HostHandle>,
     phase: Phase,
     /// What `guest::current` returns inside the actor.
     identity: usize,
@@ -80,6 +77,8 @@ struct Entry<M> {
     /// Whether that limit has killed the current incarnation.
     has_timed_out: bool,
     exits: u64,
+    /// Is dropped at the next exit, which wakes a delivery that has found the mailbox closed.
+    exit_signal: Option<oneshot::Sender<()>>,
     failed_starts: u32,
     /// Whether the last start has failed, and none has succeeded since.
     is_failing: bool,
@@ -182,14 +181,11 @@ impl<M: Send + 'static> Actors<M> {
         entry.timer = None;
         entry.identity = 0;
         let has_timed_out = std::mem::take(&mut entry.has_timed_out);
-        if let Some(drained) = entry.draining.take() {
-            drained.retire();
-            return state.settle(key);
-        }
 
         // This reopens a mailbox that a drain has closed.
         entry.host.mark(AddressState::Restarting);
         entry.exits += 1;
+        entry.exit_signal = None;
         entry.phase = Phase::Exited;
         entry.is_failing = !has_started;
 
@@ -238,10 +234,8 @@ impl<M: Send + 'static> Actors<M> {
             return;
         };
         entry.timer = None;
-        if entry.draining.is_none() {
-            entry.phase = Phase::Running;
-            entry.is_failing = false;
-        }
+        entry.phase = Phase::Running;
+        entry.is_failing = false;
     }
 
     /// Kills the current incarnation of a key unless it finishes this step in time.
@@ -268,7 +262,7 @@ impl<M: Send + 'static> Actors<M> {
                 return;
             };
             entry.has_timed_out = true;
-            entry.draining.as_ref().unwrap_or(&entry.host).kill();
+            entry.host.kill();
             drop(state);
 
             let path = &*self.path_of(&key);
@@ -332,7 +326,6 @@ impl<M: Send + 'static> Actors<M> {
         let mut state = self.state.locked();
         state.is_interrupted = true;
         for entry in state.entries.values_mut() {
-            entry.draining.iter().for_each(|host| host.stop(false));
             match entry.phase {
                 Phase::Running => entry.stop(),
                 // It must not go on to run, and may wait for a predecessor.
@@ -348,8 +341,7 @@ impl<M: Send + 'static> Actors<M> {
     /// Kills the actors that an [interruption](Self::interrupt) has not stopped.
     pub(super) fn kill_running(&self) {
         let state = self.state.locked();
-        let hosts = state.entries.values().flat_map(Entry::hosts);
-        hosts.for_each(HostHandle::kill);
+        state.entries.values().for_each(|entry| entry.host.kill());
     }
 
     /// Kills and removes all actors, without waiting for their exits.
@@ -358,9 +350,9 @@ impl<M: Send + 'static> Actors<M> {
         state.is_interrupted = true;
         let entries = std::mem::take(&mut state.entries);
         drop(state);
-        for host in entries.values().flat_map(Entry::hosts) {
-            host.kill();
-            host.retire();
+        for entry in entries.values() {
+            entry.host.kill();
+            entry.host.retire();
         }
     }
 }
@@ -371,7 +363,7 @@ impl<M: Send + 'static> State<M> {
         let Some(entry) = self.entries.get_mut(key) else {
             return;
         };
-        if entry.draining.is_some() || matches!(entry.phase, Phase::Starting | Phase::Running) {
+        if matches!(entry.phase, Phase::Starting | Phase::Running) {
             return;
         }
 
@@ -394,7 +386,6 @@ impl<M: Send + 'static> Entry<M> {
         Self {
             actor,
             host,
-            draining: None,
             phase: Phase::Exited,
             identity: 0,
             open_replies: Vec::new(),
@@ -403,14 +394,11 @@ impl<M: Send + 'static> Entry<M> {
             timer: None,
             has_timed_out: false,
             exits: 0,
+            exit_signal: None,
             failed_starts: 0,
             is_failing: false,
             progress: Progress::default(),
         }
-    }
-
-    fn hosts(&self) -> impl Iterator<Item = &HostHandle> {
-        self.draining.iter().chain([&self.host])
     }
 
     fn has_work(&self, now: Instant) -> bool {

@@ -27,6 +27,54 @@ fn call_that_races_with_a_stop_reaches_the_next_actor() {
 }
 
 #[test]
+fn crash_in_a_drain_loses_no_queued_tell() {
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        let room = rooms.of("a");
+        let backlog = [
+            Msg::Sleep(SECOND),
+            Msg::Drain,
+            Msg::Sleep(SECOND),
+            Msg::Crash,
+            Msg::Note(1),
+        ];
+        for message in backlog {
+            room.tell(message).await.unwrap();
+        }
+
+        // These calls find the mailbox closed.
+        sleep(3 * SECOND / 2).await;
+        room.tell(Msg::Note(2)).await.unwrap();
+        room.ask(Msg::Locate).await.unwrap();
+    });
+    assert_eq!(game.notes("a"), [1, 2]);
+}
+
+#[test]
+fn ask_waits_for_a_long_drain_unless_that_hangs() {
+    for (step, expected) in [
+        (SECOND, Ok(0)),
+        (60 * SECOND, Err(AskError::Refused.into())),
+    ] {
+        let mut game = Game::alone(|keyed| keyed);
+        let answer = game.on(0, async move |rooms| {
+            let room = rooms.of("a");
+            room.tell(Msg::Sleep(SECOND)).await.unwrap();
+            room.tell(Msg::Drain).await.unwrap();
+            for _ in 0..20 {
+                room.tell(Msg::Sleep(step)).await.unwrap();
+            }
+
+            sleep(2 * SECOND).await;
+            room.tell(Msg::Note(1)).await.unwrap();
+            sleep(10 * SECOND).await;
+            room.ask(Msg::Locate).await
+        });
+        assert_eq!(answer, expected);
+    }
+}
+
+#[test]
 fn kept_stash_reaches_the_next_actor() {
     for end in [Msg::Crash, Msg::Stop] {
         let mut game = Game::alone(|keyed| keyed);

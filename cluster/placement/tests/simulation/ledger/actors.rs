@@ -40,6 +40,8 @@ pub(super) enum Handling {
     Relay(Route),
     /// Answers, and stops the actor.
     Stop,
+    /// Answers, and drains the actor.
+    Drain,
     Drop,
     Crash,
 }
@@ -172,6 +174,10 @@ impl Actor for Clerk {
             }
             Handling::Forward(route) => self.forward(call, route).await,
             Handling::Relay(route) => self.relay(call, route).await,
+            Handling::Drain => {
+                self.answer(call);
+                cx.drain();
+            }
             Handling::Stop => {
                 self.answer(call);
                 cx.stop();

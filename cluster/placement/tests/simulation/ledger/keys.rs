@@ -170,6 +170,7 @@ fn random_handling(severity: Severity, key: usize, random: &mut Random) -> Handl
         (5..=6, Some(other)) if severity < Severity::Fatal => Handling::Relay(other),
         (7, _) if !is_graceful => Handling::Stop,
         (8, _) if !is_graceful && random.one_in(2) => Handling::Crash,
+        (9, _) if !is_graceful => Handling::Drain,
         _ => Handling::Answer,
     }
 }
