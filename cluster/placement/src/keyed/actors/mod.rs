@@ -80,7 +80,7 @@ struct Entry<M> {
     /// Is dropped at the next exit, which wakes a delivery that has found the mailbox closed.
     exit_signal: Option<oneshot::Sender<()>>,
     failed_starts: u32,
-    /// Whether the last start has failed, and none has succeeded since.
+    /// Whether the last attempt to start has failed, and no start has succeeded since.
     is_failing: bool,
     progress: Progress,
 }
@@ -187,7 +187,6 @@ impl<M: Send + 'static> Actors<M> {
         entry.exits += 1;
         entry.exit_signal = None;
         entry.phase = Phase::Exited;
-        entry.is_failing = !has_started;
 
         let queued = entry.host.queue_depth();
         let handled = entry.host.handled();
@@ -290,6 +289,7 @@ impl<M: Send + 'static> Actors<M> {
         let mut delay = backoff::grown(START_BACKOFF, Duration::MAX, 2.0, entry.failed_starts);
         if entry.failed_starts == START_ATTEMPTS_MAX || is_last_attempt {
             entry.host.discard_queue(DeadLetterReason::Stopped);
+            entry.is_failing = true;
             entry.failed_starts = 1;
             delay = START_BACKOFF;
         }

@@ -115,6 +115,19 @@ fn actor_with_a_stashed_tell_is_not_idle() {
 }
 
 #[test]
+fn backlog_outlasts_failed_starts_that_are_retried() {
+    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(2)));
+    game.on(0, async |rooms| {
+        for number in 0..20 {
+            rooms.of(FLAKY).tell(Msg::Note(number)).await.unwrap();
+            sleep(10 * MILLISECOND).await;
+        }
+        assert_eq!(rooms.of(FLAKY).ask(Msg::Locate).await, Ok(0));
+    });
+    assert_eq!(game.notes(FLAKY), Vec::from_iter(0..20));
+}
+
+#[test]
 fn call_that_races_with_an_idle_stop_is_handled() {
     let mut game = Game::alone(|keyed| keyed.idle_timeout(40 * MILLISECOND));
     game.log.locked().cleanup = 7 * MILLISECOND;
@@ -187,7 +200,7 @@ fn key_that_never_starts_fails_only_its_own_calls() {
 
     // Without calls, nothing is retried or kept.
     game.cluster.run_for(10 * SECOND);
-    assert_eq!(game.starts(BROKEN), 10);
+    assert_eq!(game.starts(BROKEN), 14);
     assert_eq!(game.gauge(0, "keyed_actors"), NEIGHBORS);
     assert_eq!(game.dead_letters(0), u64::from(flood) + 1);
 }

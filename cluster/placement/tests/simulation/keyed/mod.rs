@@ -31,6 +31,8 @@ const NEIGHBORS: usize = 1000;
 
 /// The factory always fails for the keys that start with this.
 const BROKEN: &str = "broken";
+/// The factory fails four times for this key.
+const FLAKY: &str = "flaky";
 /// The factory takes [`SLOW_TIME`] for this key.
 const SLOW: &str = "slow";
 const SLOW_TIME: Duration = Duration::from_secs(7);
@@ -101,9 +103,10 @@ struct Room {
 impl Room {
     async fn new(key: String, machine: usize, log: Arc<Mutex<Log>>) -> Result<Self, Failure> {
         *log.locked().starts.entry(key.clone()).or_default() += 1;
-        let is_looping = log.locked().starts[&key] > STARTS_MAX;
+        let starts = log.locked().starts[&key];
         match &*key {
-            _ if is_looping => return Err(Failure::msg("this key starts too often")),
+            _ if starts > STARTS_MAX => return Err(Failure::msg("this key starts too often")),
+            FLAKY if starts <= 4 => return Err(Failure::msg("this key starts later")),
             key if key.starts_with(BROKEN) => return Err(Failure::msg("this key never starts")),
             key if key.starts_with(UNBORN) => std::future::pending().await,
             SLOW => sleep(SLOW_TIME).await,
