@@ -32,6 +32,10 @@ use super::{
 /// from a working host.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(60);
 
+/// The shortest contact period, and the number of checks in each. An election uses the same values.
+const CONTACT_MIN: Duration = Duration::from_millis(100);
+const CHECKS_PER_CONTACT: u32 = 6;
+
 struct Host<M: RemoteMessage> {
     settings: Arc<Settings>,
     spawner: Spawner<M>,
@@ -132,8 +136,15 @@ impl<M: RemoteMessage> Host<M> {
                 continue;
             }
 
-            // The next holders do not wait for a host that has lost its majority.
-            if !election.is_handing_over() {
+            // The next holders do not wait for a host that has lost its majority. That can also
+            // happen during a handover, for which the election has no second command.
+            let is_deposed = !election.is_handing_over()
+                || tokio::select! {
+                    biased;
+                    () = self.close_all() => false,
+                    () = self.until_out_of_touch() => true,
+                };
+            if is_deposed {
                 tracing::warn!(
                     keyed = &*self.settings.name,
                     "the actors of this node stop at once, because it was paused or has lost its \
@@ -142,9 +153,17 @@ impl<M: RemoteMessage> Host<M> {
                 for bucket in self.stop_serving() {
                     bucket.interrupt();
                 }
+                self.close_all().await;
             }
-            self.close_all().await;
             election.stopped();
+        }
+    }
+
+    /// Resolves when this node has not reached a majority for the contact period.
+    async fn until_out_of_touch(&self) {
+        let contact = self.settings.config.contact.max(CONTACT_MIN);
+        while self.settings.node.agent().is_in_touch(contact).await {
+            sleep(contact / CHECKS_PER_CONTACT).await;
         }
     }
 

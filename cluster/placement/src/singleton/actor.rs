@@ -3,11 +3,7 @@
 //! Its tree has two children: the actor, and a task that holds the actor's cluster-wide name. The
 //! task starts last and stops first, so callers find only an actor that is running.
 
-use std::{
-    fmt,
-    sync::{Arc, atomic::Ordering},
-    time::Duration,
-};
+use std::{fmt, sync::Arc, time::Duration};
 
 use tokio::time::{sleep, timeout};
 use treewarden_cluster::{
@@ -223,17 +219,6 @@ impl NameHolder {
         cx.cancelled().await;
         self.node.groups().unregister_singleton(&self.name, &actor);
 
-        // A deposed holder that worked off its mailbox would overlap with its successor.
-        if self.deposed.0.load(Ordering::Relaxed) {
-            tracing::warn!(
-                singleton = &*self.name,
-                queued = actor.queue_depth(),
-                "the singleton stops at once, because this node has lost its majority or its lease, \
-                 or was not confirmed after a pause; queued asks go to the next holder, and tells become dead letters"
-            );
-            return Ok(());
-        }
-
         let groups = self.node.groups();
         let finished = async {
             groups.finish_calls(&actor).await;
@@ -243,8 +228,9 @@ impl NameHolder {
         };
 
         // The wait also ends if the actor is not running, because nothing empties its mailbox then.
-        let exited = async {
-            while actor.state() == AddressState::Running {
+        // A deposed holder that worked off its mailbox would overlap with its successor.
+        let interrupted = async {
+            while actor.state() == AddressState::Running && !self.deposed.is_set() {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };
@@ -252,10 +238,20 @@ impl NameHolder {
             tokio::select! {
                 biased;
                 () = finished => {}
-                () = exited => {}
+                () = interrupted => {}
             }
         };
-        if timeout(DRAIN_TIMEOUT, drained).await.is_err() {
+        let has_timed_out =
+            !self.deposed.is_set() && timeout(DRAIN_TIMEOUT, drained).await.is_err();
+
+        if self.deposed.is_set() {
+            tracing::warn!(
+                singleton = &*self.name,
+                queued = actor.queue_depth(),
+                "the singleton stops at once, because this node has lost its majority or its lease, \
+                 or was not confirmed after a pause; queued asks go to the next holder, and tells become dead letters"
+            );
+        } else if has_timed_out {
             tracing::warn!(
                 singleton = &*self.name,
                 queued = actor.queue_depth(),

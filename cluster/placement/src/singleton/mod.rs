@@ -76,6 +76,17 @@ pub fn child(
 #[derive(Clone, Default)]
 struct Deposed(Arc<AtomicBool>);
 
+impl Deposed {
+    /// Records the cause of the election's command to stop.
+    fn note_stop(&self, election: &SingletonElection) {
+        self.0.store(!election.is_handing_over(), Ordering::Relaxed);
+    }
+
+    fn is_set(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
 /// What a holder does with the singleton when its tree exits on its own.
 #[derive(Clone, Copy, PartialEq)]
 enum OnExit {
@@ -247,7 +258,7 @@ async fn serve(
 
                     // The tree reads this flag while it stops. A deposed holder does not work off
                     // its mailbox, because its successor does not wait for it.
-                    deposed.0.store(!election.is_handing_over(), Ordering::Relaxed);
+                    deposed.note_stop(&election);
                     stop(&mut tree, &election).await;
                     held.set(false);
                     let path = format!("singleton/{}", election.name());
@@ -285,7 +296,15 @@ async fn serve(
 
     succession.step_down();
     if tree.0.is_some() {
-        stop(&mut tree, &election).await;
+        // The election continues, because the node can lose its majority or its lease in the handover.
+        tokio::select! {
+            biased;
+            report = tree.close() => log_stop(&election, report),
+            _stop = election.next() => {
+                deposed.note_stop(&election);
+                stop(&mut tree, &election).await;
+            }
+        }
     }
 
     // The work has stopped, so the next candidate can start at once. Dropping the election would
@@ -340,6 +359,10 @@ async fn stop(tree: &mut TreeGuard, election: &SingletonElection) {
             None
         }
     };
+    log_stop(election, report);
+}
+
+fn log_stop(election: &SingletonElection, report: Option<ShutdownReport>) {
     tracing::info!(
         singleton = election.name(),
         ?report,

@@ -255,7 +255,7 @@ impl Cluster {
         }
     }
 
-    fn begin_stop(&mut self, machine: usize, order: Stop) -> oneshot::Receiver<()> {
+    pub(super) fn begin_stop(&mut self, machine: usize, order: Stop) -> oneshot::Receiver<()> {
         self.note(format!("stop {machine}, {order:?}"));
         let agent = self.member(machine).agent.clone();
         let program = self.member(machine).program.clone();

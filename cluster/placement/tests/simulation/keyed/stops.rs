@@ -6,6 +6,15 @@ use super::*;
 use crate::simulation::cluster::Stop;
 
 impl Game {
+    fn add_singleton(&mut self, machine: usize, name: &'static str) {
+        let log = self.log.clone();
+        self.cluster.on(machine, async move |program| {
+            let factory = move |_| Room::new(name.to_owned(), machine, log.clone());
+            let singleton = Singleton::new(name, &program.node, factory);
+            program.tree.start_child(singleton).await.unwrap();
+        });
+    }
+
     /// Stops the first `hosts` machines, and checks that no timeout was needed.
     #[track_caller]
     fn stop_promptly(&mut self, hosts: usize, order: Stop) {
@@ -143,5 +152,41 @@ fn handover_waits_for_stashed_tells() {
         });
         game.stop_promptly(1, Stop::TreeFirst);
         assert_eq!(game.notes("a"), [1], "singleton: {is_singleton}");
+    }
+}
+
+#[test]
+fn holder_that_is_cut_off_in_its_handover_stops_before_its_successor() {
+    for (is_singleton, order) in [
+        (false, Stop::TreeFirst),
+        (false, Stop::NodeFirst),
+        (true, Stop::TreeFirst),
+    ] {
+        let mut game = Game::with_caller(3);
+        let key = game.locate_all(3, 100).iter().position(|it| *it == 0);
+        let mut room = game.rooms(3).of(key.unwrap());
+        if is_singleton {
+            (0..3).for_each(|machine| game.add_singleton(machine, "one"));
+            room = game.cluster.program(3).node.groups().named("one");
+        }
+        let busy = room.clone();
+        game.on(3, async move |_| {
+            assert_eq!(busy.ask(Msg::Locate).await, Ok(0));
+            for _ in 0..100 {
+                busy.tell(Msg::Sleep(SECOND / 10)).await.unwrap();
+            }
+        });
+        game.cluster.run_for(SECOND / 10);
+
+        let holder = game.cluster.program(0).node.id().name;
+        drop(game.cluster.begin_stop(0, order));
+        game.cluster.run_for(SECOND / 20);
+        game.cluster.partition(&[0]);
+        game.cluster.on(3, async move |program| {
+            program.node.agent().down(&holder).await.unwrap();
+            assert_ne!(room.ask(Msg::Locate).await.unwrap(), 0);
+        });
+        let overlaps = game.log.locked().overlaps.clone();
+        assert!(overlaps.is_empty(), "singleton: {is_singleton}, {order:?}");
     }
 }
