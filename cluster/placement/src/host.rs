@@ -364,10 +364,18 @@ async fn start_in_turn(
     // While this start runs, `turn` lets a repeated request for the same child wait, and rejects
     // other requests after half of their timeout.
     starting.send_replace(Some(start.id.clone()));
+    let _under_way = StartGuard(starting);
     let has_expired = || deadline.is_some_and(|deadline| deadline <= Instant::now());
-    let started = books.start(start, has_expired).await;
-    starting.send_replace(None);
-    started
+    books.start(start, has_expired).await
+}
+
+/// Records the end of a start when dropped, also if the function of its kind panics.
+struct StartGuard<'a>(&'a watch::Sender<Option<String>>);
+
+impl Drop for StartGuard<'_> {
+    fn drop(&mut self) {
+        self.0.send_replace(None);
+    }
 }
 
 /// Waits until a request for `id` can be executed.

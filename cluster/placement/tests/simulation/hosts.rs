@@ -132,6 +132,23 @@ fn drain_counts_a_child_that_is_starting() {
 }
 
 #[test]
+fn drain_does_not_count_a_start_that_has_panicked() {
+    let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.on(0, async |program| {
+        let kinds = Kinds::new().actor::<Job, ()>("faulty", |_, ()| panic!("no such child"));
+        let node = program.node;
+        let host = host("host", node.clone(), kinds);
+        program.tree.start_child(host).await.unwrap();
+
+        let started = start::<Job>(&node, &node.id(), "faulty", "a", &(), SECOND).await;
+        assert!(started.is_err());
+        assert_eq!(drain(&node, SECOND).await, Ok(0));
+        assert_eq!(drain(&node, Duration::MAX).await, Ok(0));
+    });
+}
+
+#[test]
 fn keeper_places_many_items() {
     let count = treewarden_test_support::soak(1000, 20_000);
     let mut cluster = Cluster::new(0, 2, Duration::ZERO);
