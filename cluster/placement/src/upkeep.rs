@@ -6,11 +6,17 @@ use tokio::time::Instant;
 use treewarden_cluster::{
     Node,
     agent::CallError,
-    groups::{Address, Change, ClusterRef},
+    groups::{Address, Change},
     membership::{Metadata, NodeId},
 };
 
-use super::host::{HOSTS, Order, PLACED};
+use super::{
+    host::{HOSTS, Order, PLACED},
+    order::host_of,
+};
+
+/// How long the reply of this node's own host may take.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Cordons this node. It keeps its placed children, but gets no new children and no messages from
 /// group routers.
@@ -87,12 +93,16 @@ pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
 
 /// Waits up to `limit` for a start on this node's host, and returns whether it is still under way.
 async fn is_starting_after(node: &Node, limit: Duration) -> bool {
-    let mut hosts = node.groups().members::<Order>(HOSTS).into_iter();
-    let Some(ClusterRef::Local(host)) = hosts.find(ClusterRef::is_local) else {
+    let me = node.id();
+    let hosts = node.groups().addresses(HOSTS);
+    if !hosts.iter().any(|host| host.address.node == me) {
         return false;
-    };
+    }
 
-    // The host applies the limit. It fails to reply only if it has stopped, with its children.
+    // The host applies the limit. This ask shares its code with the other requests to hosts, while a
+    // local one would compile the sending side of a mailbox.
+    let host = host_of(node, &me);
     let asking = host.ask(|reply| Order::AwaitStart { limit, reply });
+    let asking = asking.timeout(limit.saturating_add(REPLY_TIMEOUT));
     asking.await.unwrap_or(false)
 }
