@@ -257,3 +257,22 @@ fn a_tree_is_refused_on_a_runtime_without_timers() {
     assert!(error.contains("enable_time"), "{error}");
     assert_eq!(log.take(), "", "no child was started");
 }
+
+#[cfg(feature = "cancellation")]
+#[tokio::test]
+async fn kill_cancels_the_linked_token_before_the_children_have_exited() {
+    let token = tokio_util::sync::CancellationToken::new();
+    let watched = token.clone();
+    let thread = Child::blocking("thread", move |cx| {
+        cx.ready();
+        tokio::runtime::Handle::current().block_on(watched.cancelled());
+        Ok::<(), std::io::Error>(())
+    });
+    let tree = Supervisor::one_for_one("app").child(thread);
+    let tree = tree.start(&system()).await.unwrap();
+    tree.cancel_on_stop(token);
+
+    tree.kill();
+    let ended = tokio::time::timeout(Duration::from_secs(20), tree.wait()).await;
+    assert!(matches!(ended, Ok(ExitReason::Killed)));
+}

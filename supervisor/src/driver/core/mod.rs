@@ -466,6 +466,8 @@ impl Core {
             Message::Begin => Event::Begin,
             Message::Shutdown => Event::Shutdown,
             Message::Kill => {
+                // A thread that watches a token of the program does not exit until it is cancelled.
+                cell.cancel_tokens();
                 // The machine does not know the one-shot futures, so it cannot kill them.
                 self.cut_one_shots();
                 Event::Kill
