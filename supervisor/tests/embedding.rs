@@ -276,3 +276,19 @@ async fn kill_cancels_the_linked_token_before_the_children_have_exited() {
     let ended = tokio::time::timeout(Duration::from_secs(20), tree.wait()).await;
     assert!(matches!(ended, Ok(ExitReason::Killed)));
 }
+
+#[cfg(feature = "cancellation")]
+#[tokio::test(start_paused = true)]
+async fn token_that_a_failing_tree_cancels_is_not_the_reason_of_its_exit() {
+    let log = Log::default();
+    let app = Supervisor::one_for_one("app").intensity(0, Duration::from_secs(1));
+    let app = app.children([puppet("a", &log), puppet("busy", &log)]);
+    let tree = app.start(&system()).await.unwrap();
+    let token = tokio_util::sync::CancellationToken::new();
+    tree.cancel_on_stop(token.clone());
+
+    let busy = Order::Busy(Duration::from_secs(1));
+    actor(&tree, "busy").tell(busy).await.unwrap();
+    actor(&tree, "a").tell(Order::Fail).await.unwrap();
+    assert!(tree.shutdown_when(&token).await.is_none());
+}

@@ -8,6 +8,7 @@ use treewarden_base::task;
 use super::Tree;
 use crate::child::TaskContext;
 use crate::events::report::ShutdownReport;
+use crate::machine::ExitCause;
 
 impl TaskContext {
     /// Returns a token that is cancelled when the task should stop.
@@ -96,8 +97,17 @@ impl Tree {
     #[cfg(feature = "cancellation")]
     pub async fn shutdown_when(&self, token: &CancellationToken) -> Option<ShutdownReport> {
         tokio::select! {
-            () = token.cancelled() => Some(self.shutdown().await),
-            _ = self.wait() => None,
+            biased;
+            _ = self.wait() => return None,
+            () = token.cancelled() => {}
         }
+
+        // With `cancel_on_stop`, the tree itself cancels the token when it ends on its own.
+        let ends_on_its_own = !matches!(
+            self.cell.core.locked().machine.stop_cause(),
+            None | Some(ExitCause::Shutdown)
+        );
+        let report = self.shutdown().await;
+        (!ends_on_its_own).then_some(report)
     }
 }
