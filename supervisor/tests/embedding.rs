@@ -292,3 +292,17 @@ async fn token_that_a_failing_tree_cancels_is_not_the_reason_of_its_exit() {
     actor(&tree, "a").tell(Order::Fail).await.unwrap();
     assert!(tree.shutdown_when(&token).await.is_none());
 }
+
+#[cfg(feature = "cancellation")]
+#[tokio::test(start_paused = true)]
+async fn token_of_a_failed_task_is_cancelled_before_its_restart() {
+    let tree = Supervisor::dynamic("app").start(&system()).await.unwrap();
+    let (sender, mut tokens) = tokio::sync::mpsc::unbounded_channel();
+    tree.spawn_with_token("loop", move |token| {
+        sender.send(token).unwrap();
+        async { Err::<(), _>("broken") }
+    });
+    let token = tokens.recv().await.unwrap();
+    settle().await;
+    assert!(token.is_cancelled() && tokens.is_empty());
+}

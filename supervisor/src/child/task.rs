@@ -64,6 +64,9 @@ impl TaskContext {
     /// Resolves when the task should stop. The task must then return within its
     /// [`Shutdown`](crate::Shutdown) timeout. It is cancel safe, and can be awaited any number of
     /// times.
+    ///
+    /// For a clone that outlives the task, it also resolves when the task has failed. After the task
+    /// has returned `Ok`, it resolves when the child is started again or removed.
     pub async fn cancelled(&self) {
         let mut commands = self.commands.clone();
         // An error means that the sender was dropped, which counts as a stop command.
@@ -232,6 +235,7 @@ impl ChildKind for TaskKind {
 
         // Each incarnation has its own channel, so that an earlier stop does not affect it.
         let commands = self.commands.renew();
+        let own_commands = self.commands.downgrade();
         let readiness = Arc::new(Readiness {
             observer: self.child.observer.clone(),
             incarnation,
@@ -272,6 +276,12 @@ impl ChildKind for TaskKind {
                 // make it stop earlier in a shutdown.
                 crate::spawn::as_source(path, running).await
             };
+
+            // The tasks that a failed incarnation has left behind must not run during its backoff.
+            if !reason.is_orderly() {
+                own_commands.send(ChildCommand::Stop);
+            }
+
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(factory);
             reporter.report(reason);

@@ -11,10 +11,11 @@ use crate::events::report::ShutdownReport;
 use crate::machine::ExitCause;
 
 impl TaskContext {
-    /// Returns a token that is cancelled when the task should stop.
+    /// Returns a token that is cancelled when the task should stop or has failed; see
+    /// [`cancelled`](Self::cancelled).
     ///
-    /// The first call spawns a small task, which exits with the incarnation. You can create any
-    /// number of tokens, for example one for each connection.
+    /// The first call spawns a small task, which exits once it has cancelled the tokens. You can
+    /// create any number of tokens, for example one for each connection.
     ///
     /// ```
     /// use treewarden_supervisor::Child;
