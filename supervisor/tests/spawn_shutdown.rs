@@ -261,3 +261,28 @@ fn abandoned_blocking_work_does_not_keep_the_runtime_alive() {
     });
     assert_eq!(exited.recv_timeout(30 * SECOND), Ok(1));
 }
+
+#[tokio::test(start_paused = true)]
+async fn job_that_a_group_restart_has_waited_for_is_not_repeated() {
+    let log = Log::default();
+    let group = Supervisor::one_for_all("group").child(puppet("a", &Log::default()));
+    let slow = puppet("slow", &Log::default()).shutdown(within(60));
+    let tree = start(Supervisor::one_for_one("app").child(group).child(slow)).await;
+    let noted = log.clone();
+    let job = tree.supervisor("group").unwrap().spawn("job", move || {
+        noted.note("run");
+        sleep(3 * SECOND)
+    });
+    job.shutdown(within(60));
+    let busy = Order::Busy(10 * SECOND);
+    actor(&tree, "slow").tell(busy).await.unwrap();
+    settle().await;
+
+    // The group fails before its turn in the shutdown, so its futures have their time.
+    let fail = async {
+        sleep(SECOND).await;
+        actor(&tree, "group/a").tell(Order::Fail).await.unwrap();
+    };
+    tokio::join!(tree.shutdown(), fail);
+    assert_eq!(log.take(), "run");
+}

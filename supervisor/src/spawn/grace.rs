@@ -7,7 +7,7 @@
 //! of the tree, the futures that were woken recently therefore share one grace period.
 
 use std::future::poll_fn;
-use std::pin::pin;
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::task::{Context, Wake, Waker};
 use std::time::Duration;
@@ -87,6 +87,24 @@ pub(super) async fn run(
         }
     }
 
+    let supervisor = supervisor.upgrade()?;
+    let result = run_after_stop(&cx, watched, &wakeups, &control, &supervisor).await?;
+
+    // During a shutdown of the program, even a group restart waits for the job.
+    if control.has_handle && supervisor.core.locked().machine.is_stopping_group() {
+        cx.note_finished();
+    }
+    Some(result)
+}
+
+/// Runs a stopped future for as long as `control` allows. Returns `None` if it has not completed.
+async fn run_after_stop(
+    cx: &TaskContext,
+    watched: Pin<&mut (dyn Future<Output = Result<(), Failure>> + Send)>,
+    wakeups: &Wakeups,
+    control: &Control,
+    supervisor: &SupervisorCell,
+) -> Option<Result<(), Failure>> {
     // The supervisor has set this value just before it sent the stop.
     match control.wait() {
         Wait::No => return None,
@@ -94,7 +112,7 @@ pub(super) async fn run(
             // A failure has denied the future the time that a shutdown would have given it, which
             // makes the shutdown report unclean.
             if had_time {
-                supervisor.upgrade()?.log.note_unfinished(cx.path());
+                supervisor.log.note_unfinished(cx.path());
             }
             return None;
         }
@@ -104,7 +122,7 @@ pub(super) async fn run(
 
     // There is no grace period if, for example, only this child is stopped. The future is then
     // dropped without a warning.
-    let period = supervisor.upgrade()?.grace_period()?;
+    let period = supervisor.grace_period()?;
     let woken = *wakeups.latest.locked();
     if let Some(deadline) = period.deadline(woken)
         && let Ok(result) = timeout_at(deadline, watched).await
@@ -113,12 +131,7 @@ pub(super) async fn run(
     }
 
     // The future was idle, or has not returned within the grace period.
-    if supervisor
-        .upgrade()?
-        .log
-        .repeats()
-        .admit(cx.path(), "was dropped")
-    {
+    if supervisor.log.repeats().admit(cx.path(), "was dropped") {
         tracing::warn!(
             path = %cx.path(),
             "dropped a spawned future that has no shutdown setting; set `shutdown` to wait for it or to drop it at once"

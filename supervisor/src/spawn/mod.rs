@@ -194,7 +194,8 @@ impl Tree {
     ///
     /// When the tree stops, the token is cancelled, and the future has five seconds to return, or
     /// the time that [`Spawned::shutdown`] sets. Then it is dropped, and the report of the shutdown
-    /// names it.
+    /// names it. A group restart also cancels the token, and starts the future again even if it then
+    /// returns `Ok`.
     ///
     /// ```
     /// use tokio_util::sync::CancellationToken;
