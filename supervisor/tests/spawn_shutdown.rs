@@ -286,3 +286,16 @@ async fn job_that_a_group_restart_has_waited_for_is_not_repeated() {
     tokio::join!(tree.shutdown(), fail);
     assert_eq!(log.take(), "run");
 }
+
+#[tokio::test(start_paused = true)]
+async fn abort_drops_a_future_for_which_the_shutdown_waits() {
+    let tree = start(Supervisor::one_for_one("app")).await;
+    let job = tree.spawn("job", pending::<()>).shutdown(within(60));
+    let abort = async {
+        sleep(SECOND).await;
+        job.abort();
+    };
+    let (report, ()) = tokio::join!(tree.shutdown(), abort);
+    assert_eq!((report.took, dropped(&report)), (SECOND, vec!["/app/job"]));
+    assert!(report.is_clean(), "{report}");
+}

@@ -2,6 +2,7 @@
 
 use std::sync::{Mutex, OnceLock};
 
+use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 
 use crate::machine::{ChildKey, Shutdown};
@@ -41,6 +42,8 @@ pub struct Control {
     /// Set at the child's first start.
     pub(crate) key: OnceLock<ChildKey>,
     pub(crate) requests: Mutex<Requests>,
+    /// Notified by an abort, for a future that keeps running after its stop command.
+    pub(crate) aborted: Notify,
     wait: Mutex<Wait>,
 }
 

@@ -88,7 +88,12 @@ pub(super) async fn run(
     }
 
     let supervisor = supervisor.upgrade()?;
-    let result = run_after_stop(&cx, watched, &wakeups, &control, &supervisor).await?;
+    let result = tokio::select! {
+        biased;
+        // A supervisor that waits for this future handles no abort in the meantime.
+        () = control.aborted.notified() => return None,
+        result = run_after_stop(&cx, watched, &wakeups, &control, &supervisor) => result?,
+    };
 
     // During a shutdown of the program, even a group restart waits for the job.
     if control.has_handle && supervisor.core.locked().machine.is_stopping_group() {

@@ -396,6 +396,7 @@ impl Spawned {
         match &self.0 {
             Handle::Restarted { control, tree, .. } => {
                 tree.request(control, |requests| requests.is_aborted = true);
+                control.aborted.notify_one();
             }
             Handle::Once(shared) => shared.cut(ExitReason::Shutdown),
         }
