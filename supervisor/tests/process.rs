@@ -1,4 +1,4 @@
-//! The recycling of an OS process. The other tests of processes are end-to-end tests.
+//! The recycling and the release of an OS process. The other tests of processes are end-to-end tests.
 
 use std::time::Duration;
 
@@ -28,4 +28,27 @@ async fn recycling_kills_the_processes_that_outlive_their_leader() {
 
     tree.shutdown().await;
     replaced.expect("the process is replaced");
+}
+
+#[tokio::test]
+async fn stopped_process_releases_its_closures() {
+    let (channel, held) = tokio::sync::watch::channel(());
+    let process = Process::new(move || {
+        let _ = &held;
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", "exec sleep 600"]);
+        command
+    });
+    let writer = Child::task("writer", move |_| {
+        let channel = channel.clone();
+        async move {
+            channel.closed().await;
+            Ok::<(), std::io::Error>(())
+        }
+    });
+    let writer = writer.shutdown(Shutdown::Timeout(Duration::from_secs(20)));
+
+    let app = Supervisor::one_for_one("app").children([writer, Child::process("shell", process)]);
+    let report = app.start(&system()).await.unwrap().shutdown().await;
+    assert!(report.is_clean(), "{report}");
 }

@@ -45,6 +45,7 @@ use self::run::{Begin, run};
 use super::command::{ChildCommand, CommandSender};
 use super::incarnation::{IncarnationReporter, Turns};
 use crate::machine::{Restart, Shutdown};
+use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
 
 type CommandFactory = dyn FnMut() -> Command + Send;
@@ -221,6 +222,11 @@ impl ChildKind for ProcessKind {
     fn renew(&mut self) {
         self.is_recycled.store(true, Ordering::SeqCst);
         self.stop();
+    }
+
+    fn release(&mut self) {
+        self.child
+            .release(&mut self.process, Process::new(|| never_started()));
     }
 
     fn kill(&mut self) {
