@@ -178,3 +178,16 @@ async fn connections_outlive_their_listener_until_the_shutdown() {
     assert!(tree.shutdown().await.is_clean());
     assert_eq!(log.take(), "cancelled");
 }
+
+#[tokio::test(start_paused = true)]
+async fn setting_applies_to_a_server_with_a_slash_in_its_name() {
+    let tree = start(Supervisor::dynamic("app")).await;
+    let (clients, listener) = mpsc::channel(1);
+    let time = 20 * SECOND;
+    tree.serve("api/v1", listener, move |(), _| sleep(time))
+        .shutdown(Shutdown::Timeout(2 * time));
+    clients.send(()).await.unwrap();
+    settle().await;
+    let report = tree.shutdown().await;
+    assert!(report.is_clean(), "{report}");
+}

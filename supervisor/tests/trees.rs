@@ -439,3 +439,10 @@ async fn handle_finds_its_actor_only_by_its_type_and_until_it_is_removed() {
         Err(LookupError::NotFound { .. })
     ));
 }
+
+#[tokio::test(start_paused = true)]
+async fn listed_dynamic_child_is_found_by_an_id_with_a_number() {
+    let app = Supervisor::dynamic("app").child(puppet("shard#7", &Log::default()));
+    let tree = app.start(&system()).await.unwrap();
+    assert_eq!(actor(&tree, "shard#7"), actor(&tree, "shard#7#1"));
+}

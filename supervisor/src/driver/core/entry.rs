@@ -311,13 +311,18 @@ impl Core {
         if !self.is_dynamic() {
             return self.machine.child_by_id(name);
         }
-        let Some(number) = number_in(name) else {
-            let listed = self.listed.get(name).copied();
-            return listed.filter(|key| self.machine.child(*key).is_some());
+
+        // The ID itself may contain a slash, or end with a number.
+        let has_name = |key: &ChildKey| {
+            let child = self.machine.child(*key);
+            let above = child.and_then(|child| child.handle().path().strip_suffix(name));
+            above.is_some_and(|above| above.ends_with('/'))
         };
-        let key = self.numbers.get(number)?;
-        let entry = self.machine.child(key)?.handle();
-        (entry.path().rsplit('/').next() == Some(name)).then_some(key)
+        let numbered = number_in(name).and_then(|number| self.numbers.get(number));
+        numbered.filter(has_name).or_else(|| {
+            let listed = self.listed.get(name).copied();
+            listed.filter(|key| self.machine.child(*key).is_some())
+        })
     }
 
     pub(crate) fn is_dynamic(&self) -> bool {
