@@ -104,3 +104,21 @@ async fn stop_says_whether_a_failure_of_a_sibling_ends_it() {
         assert_eq!(warns, expected);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn restart_succeeds_if_the_group_starts_the_child_first() {
+    let log = Log::default();
+    let app = Supervisor::one_for_all("app").children([puppet("a", &log), puppet("b", &log)]);
+    let tree = app.start(&system()).await.unwrap();
+    let busy = Order::Busy(Duration::from_secs(2));
+    actor(&tree, "b").tell(busy).await.unwrap();
+
+    let restart = tree.system().actions_at("/app/b").remove(0);
+    let fail = async {
+        sleep(Duration::from_secs(1)).await;
+        actor(&tree, "a").tell(Order::Fail).await.unwrap();
+    };
+    let (outcome, ()) = tokio::join!(restart.act(ActionOrder::by("eve")), fail);
+    outcome.unwrap();
+    assert_eq!(actor(&tree, "b").incarnation(), 2);
+}

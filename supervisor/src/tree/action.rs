@@ -155,7 +155,11 @@ impl Tree {
                 Verb::StopWithGroup => tree.terminate_child(key).await?,
                 Verb::Restart => {
                     tree.terminate_alone(key).await?;
-                    tree.restart_child(key).await?;
+                    match tree.restart_child(key).await {
+                        // A sibling may have failed during the stop, and restarted the group.
+                        Ok(_) | Err(CallError::Running) => {}
+                        Err(error) => return Err(error.into()),
+                    }
                 }
             }
             Ok::<(), Failure>(())
