@@ -122,3 +122,21 @@ async fn restart_succeeds_if_the_group_starts_the_child_first() {
     outcome.unwrap();
     assert_eq!(actor(&tree, "b").incarnation(), 2);
 }
+
+#[tokio::test(start_paused = true)]
+async fn action_in_a_backoff_warns_that_the_queue_is_lost() {
+    let backoff = Backoff::constant(Duration::from_secs(60));
+    let child = puppet("a", &Log::default()).drain(true).backoff(backoff);
+    let app = Supervisor::one_for_one("app").child(child);
+    let tree = app.start(&system()).await.unwrap();
+    for order in [Order::Fail, Order::Note("x")] {
+        actor(&tree, "a").tell(order).await.unwrap();
+    }
+    settle().await;
+
+    let restart = tree.system().actions_at("/app/a").remove(0);
+    assert!(restart.effect.ends_with("One message waits: it is lost."));
+    restart.act(ActionOrder::by("eve")).await.unwrap();
+    settle().await;
+    assert_eq!(tree.system().dead_letters().total(), 1);
+}

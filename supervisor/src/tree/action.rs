@@ -57,8 +57,11 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
         ChildRole::Supervisor => "it and its descendants",
         ChildRole::Worker => "it",
     };
+    let can_drain = !matches!(facts.status, Status::Restarting | Status::AwaitingGroup);
     let queue = match facts.queued {
         0 => String::new(),
+        1 if !can_drain => " One message waits: it is lost.".into(),
+        queued if !can_drain => format!(" {queued} messages wait: they are lost."),
         1 => " One message waits: it is handled first if the child drains, and lost otherwise."
             .into(),
         queued => format!(
