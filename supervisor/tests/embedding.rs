@@ -306,3 +306,15 @@ async fn token_of_a_failed_task_is_cancelled_before_its_restart() {
     settle().await;
     assert!(token.is_cancelled() && tokens.is_empty());
 }
+
+#[tokio::test(start_paused = true)]
+async fn plan_lists_unfinished_namesakes_in_its_own_order() {
+    let tree = Supervisor::dynamic("app").start(&system()).await.unwrap();
+    let plan = ShutdownPlan::new()
+        .phase("flush", Duration::from_secs(1))
+        .action("a", std::future::pending())
+        .action("b", std::future::pending())
+        .action("a", async {});
+    let report = plan.run(&tree).await;
+    assert_eq!(report.phases[0].unfinished, ["a", "b"].map(Arc::from));
+}

@@ -157,31 +157,30 @@ impl Phase {
         let began = Instant::now();
         let deadline = began + capped(self.deadline);
 
-        let mut unfinished: Vec<_> = self.steps.iter().map(|(name, _)| name.clone()).collect();
+        let names = self.steps.iter().map(|(name, _)| Some(name.clone()));
+        let mut unfinished: Vec<_> = names.collect();
         let mut steps: FuturesUnordered<_> = self
             .steps
             .into_iter()
-            .map(|(name, step)| async move {
+            .enumerate()
+            .map(|(position, (name, step))| async move {
                 let outcome = match step {
                     Step::Action(action) => run_action(Contained::new(action, name.clone())).await,
                     Step::Child => stop_child(tree, &name).await,
                 };
-                (name, outcome)
+                (position, name, outcome)
             })
             .collect();
 
         // A step counts as unfinished until it has returned, so one that panics stays on that list.
         let mut not_found = Vec::new();
-        while let Ok(Some((name, outcome))) = timeout_at(deadline, steps.next()).await {
+        while let Ok(Some((position, name, outcome))) = timeout_at(deadline, steps.next()).await {
             if outcome == Outcome::Panicked {
                 tracing::error!(target: LOG_TARGET, phase = %self.name, action = %name, "an action of the shutdown panicked");
                 continue;
             }
 
-            // Steps may share a name, so only one entry is removed.
-            if let Some(position) = unfinished.iter().position(|other| *other == name) {
-                unfinished.remove(position);
-            }
+            unfinished[position] = None;
             if outcome == Outcome::NotFound {
                 not_found.push(name);
             }
@@ -190,7 +189,7 @@ impl Phase {
         let report = PhaseReport {
             name: self.name,
             took: began.elapsed(),
-            unfinished,
+            unfinished: unfinished.into_iter().flatten().collect(),
             not_found,
         };
         if !report.unfinished.is_empty() {
