@@ -488,3 +488,17 @@ async fn pool_is_found_after_a_temporary_worker_has_exited() {
         assert_eq!(found.all(), workers.all());
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn resize_is_rolled_back_if_a_new_worker_is_gone_at_once() {
+    let make = puppets(&Log::default());
+    let pool = pool_of(1, move |number| match number {
+        1 => Child::future("1", || async {}).restart(treewarden_supervisor::Restart::Temporary),
+        _ => make(number),
+    });
+    let (tree, workers) = start(&system(), &pool).await;
+    assert!(workers.resize(3).await.is_err());
+    let sub = tree.supervisor("pool").unwrap();
+    let counts = sub.count_children().await.unwrap();
+    assert_eq!((workers.count(), counts.specs), (1, 1));
+}

@@ -134,12 +134,10 @@ impl Resizer {
         let replaced = self.replace_gone(members, size).await;
 
         for number in members.count()..size {
-            match self.start(number).await {
-                Ok(()) => self.admit::<T>(number)?,
-                Err(error) => {
-                    self.roll_back(members, size).await;
-                    return Err(error);
-                }
+            let started = self.start(number).await;
+            if let Err(error) = started.and_then(|()| self.admit::<T>(number)) {
+                self.roll_back(members, size).await;
+                return Err(error);
             }
         }
         replaced
