@@ -502,3 +502,19 @@ async fn resize_is_rolled_back_if_a_new_worker_is_gone_at_once() {
     let counts = sub.count_children().await.unwrap();
     assert_eq!((workers.count(), counts.specs), (1, 1));
 }
+
+#[tokio::test(start_paused = true)]
+async fn temporary_worker_rejoins_after_a_restart_of_its_supervisor() {
+    let make = puppets(&Log::default());
+    let temporary = treewarden_supervisor::Restart::Temporary;
+    let pool = pool_of(2, move |number| make(number).restart(temporary));
+    let (tree, workers) = start(&system(), &pool).await;
+    workers.all()[1].kill();
+    settle().await;
+    assert_eq!(workers.count(), 1);
+
+    tree.supervisor("pool").unwrap().kill();
+    settle().await;
+    assert_eq!((workers.count(), workers.router().count()), (2, 2));
+    workers.all()[1].ask(Order::Count).await.unwrap();
+}

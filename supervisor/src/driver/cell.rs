@@ -42,6 +42,12 @@ pub(crate) enum State {
     Ended(End),
 }
 
+/// A handle that holds the addresses of a pool's workers, or of partitions.
+pub(crate) trait PoolHandle: Any + Send + Sync {
+    /// Takes over the new addresses of the removed children that a restart has restored.
+    fn follow_restart(&self);
+}
+
 /// The state of a supervisor, shared between its task and its handles.
 pub(crate) struct SupervisorCell {
     pub(crate) path: Arc<str>,
@@ -88,7 +94,7 @@ pub(crate) struct SupervisorCell {
     /// A copy of the setting, which descendants read without locking the core.
     pub(crate) abandons_hung: AtomicBool,
     /// The handles of this pool or these partitions, all of which follow a resize.
-    pub(crate) pool_handles: Mutex<Vec<Weak<dyn std::any::Any + Send + Sync>>>,
+    pub(crate) pool_handles: Mutex<Vec<Weak<dyn PoolHandle>>>,
     /// Serializes those resizes.
     pub(crate) resize_turn: tokio::sync::Mutex<()>,
 }

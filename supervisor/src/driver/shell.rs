@@ -25,8 +25,8 @@
 //! than the panic itself. As a side effect of inline handling, an actor on another dispatcher is
 //! restarted even while its supervisor's runtime is blocked.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 
 use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
@@ -49,6 +49,13 @@ pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
     *cell.grace.locked() = None;
     cell.parent_has_failure.store(false, Ordering::SeqCst);
     cell.set_state(State::Starting);
+
+    // No resize can change the children until the task below runs.
+    let handles = cell.pool_handles.locked().clone();
+    for handle in handles.iter().filter_map(Weak::upgrade) {
+        handle.follow_restart();
+    }
+
     let mut incarnation = Incarnation {
         cell: Some(cell.clone()),
     };

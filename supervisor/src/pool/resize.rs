@@ -5,6 +5,7 @@
 //! handle follow it: after any error, they are again the children of the specification. Each step is
 //! applied to all handles of the supervisor.
 
+use std::any::Any;
 use std::sync::{Arc, Weak};
 
 use treewarden_base::sync::MutexExt;
@@ -12,6 +13,7 @@ use treewarden_base::task;
 use treewarden_runtime::{ActorRef, ExitReason, LookupError, Panic};
 
 use super::partition::{PartitionSupervisor, actors_by_number};
+use crate::driver::PoolHandle;
 use crate::error::CallError;
 use crate::machine::{AdminError, Restart};
 use crate::spec::Supervisor;
@@ -34,6 +36,17 @@ pub(super) trait Members: Send + Sync + 'static {
     /// Removes all but the first `size` members of each handle, and resolves when those may be
     /// stopped.
     fn truncate(handles: &[Arc<Self>], size: usize) -> impl Future<Output = ()> + Send;
+}
+
+impl<T: Members> PoolHandle for T {
+    fn follow_restart(&self) {
+        for number in self.gone() {
+            // A surplus member of a shrink does not return with the supervisor.
+            if let Ok(member) = self.resizer().actor(number) {
+                self.set(number, member);
+            }
+        }
+    }
 }
 
 pub(super) struct Resizer {
@@ -98,6 +111,7 @@ impl Resizer {
     fn handles<T: Members>(&self) -> Vec<Arc<T>> {
         let all = self.tree.cell.pool_handles.locked().clone();
         let live = all.iter().filter_map(Weak::upgrade);
+        let live = live.map(|handle| -> Arc<dyn Any + Send + Sync> { handle });
         live.filter_map(|handle| handle.downcast().ok()).collect()
     }
 
