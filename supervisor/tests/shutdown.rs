@@ -580,3 +580,11 @@ fn dropping_the_runtime_stops_children_on_other_threads() {
     // The tree handle stayed alive, so dropping it was not what stopped the children.
     assert!(matches!(other.block_on(tree.wait()), ExitReason::Killed));
 }
+
+#[tokio::test(start_paused = true)]
+async fn start_succeeds_if_a_significant_child_is_done_at_once() {
+    let job = Child::future("job", || async {}).restart(Restart::Transient);
+    let app = Supervisor::one_for_one("app").auto_shutdown(AutoShutdown::AnySignificant);
+    let tree = app.child(job.significant(true)).start(&system()).await;
+    assert!(tree.unwrap().wait().await.is_orderly());
+}

@@ -255,6 +255,11 @@ impl SupervisorCell {
     /// Reports that the supervisor has exited. No child is running at this point.
     pub(crate) fn announce_end(&self, mut end: End) {
         *self.attachment.locked() = None;
+        if matches!(*self.state.borrow(), State::Starting) {
+            let interrupted = || self.interruption(&end.reason);
+            end.start_error.get_or_insert_with(interrupted);
+        }
+
         let reason = end.reason.clone();
         self.cancel_tokens();
         if self.is_root() {
@@ -419,12 +424,19 @@ impl SupervisorCell {
                 start_error: Some(error),
                 ..
             })) => Err(error.clone()),
-            Ok(State::Ended(End { reason, .. })) => Err(StartError::Interrupted {
-                path: self.path.clone(),
-                reason: reason.clone(),
-            }),
-            // The cell holds the sender, so there is no error.
+            Ok(State::Ended(End { reason, .. })) if !reason.is_orderly() => {
+                Err(self.interruption(reason))
+            }
+            // A supervisor may have completed its work before this caller is polled. The cell holds
+            // the sender, so there is no error.
             Ok(_) | Err(_) => Ok(()),
+        }
+    }
+
+    fn interruption(&self, reason: &ExitReason) -> StartError {
+        StartError::Interrupted {
+            path: self.path.clone(),
+            reason: reason.clone(),
         }
     }
 

@@ -29,7 +29,7 @@ impl Supervisor {
     ///
     /// Fails if a specification is invalid, the tokio runtime has no timers, or a child fails to
     /// start. The children that had started have then been stopped in reverse order, and nothing is
-    /// left running.
+    /// left running. It also fails if the tree gives up or is killed before this future resolves.
     ///
     /// # Panics
     ///
