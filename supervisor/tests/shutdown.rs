@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common::{Log, Order, actor, puppet, settle, system};
+use futures_util::FutureExt;
 use treewarden_runtime::host::Life;
 use treewarden_runtime::{AddressState, Dispatcher, ExitReason, Failure, System};
 use treewarden_supervisor::{
     AutoShutdown, Backoff, Child, ChildContext, ChildKind, Report, Restart, Shutdown, StartError,
-    Supervisor,
+    Supervisor, Tree,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -587,4 +588,62 @@ async fn start_succeeds_if_a_significant_child_is_done_at_once() {
     let app = Supervisor::one_for_one("app").auto_shutdown(AutoShutdown::AnySignificant);
     let tree = app.child(job.significant(true)).start(&system()).await;
     assert!(tree.unwrap().wait().await.is_orderly());
+}
+
+/// Starts a root, and returns its subtree. That has a future which stalls after one second, and one
+/// which returns after three.
+async fn stalling_subtree() -> Tree {
+    let app = Supervisor::one_for_one("app").intensity(10, SECOND);
+    let tree = app.child(Supervisor::dynamic("sub")).start(&system()).await;
+    let sub = tree.unwrap().supervisor("sub").unwrap();
+    sub.spawn_once("stuck", std::future::pending::<()>())
+        .shutdown(Shutdown::Timeout(SECOND));
+    sub.spawn_once("slow", tokio::time::sleep(3 * SECOND));
+    sub
+}
+
+#[tokio::test(start_paused = true)]
+async fn repeated_shutdown_of_a_subtree_reports_earlier_stalls() {
+    let sub = stalling_subtree().await;
+    let first = tokio::time::timeout(2 * SECOND, sub.shutdown()).await;
+    assert!(first.is_err());
+    let report = sub.shutdown().await;
+    assert_eq!((report.took, report.stalled.len()), (3 * SECOND, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_shutdown_of_a_subtree_reports_its_own_incarnation() {
+    let sub = stalling_subtree().await;
+    let mut first = std::pin::pin!(sub.shutdown());
+    assert!(first.as_mut().now_or_never().is_none());
+    tokio::time::sleep(10 * SECOND).await;
+
+    assert!(sub.shutdown().await.is_clean());
+    assert_eq!(first.await.stalled.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn run_until_leaves_the_next_incarnation_of_a_subtree_running() {
+    let sub = stalling_subtree().await;
+    let mut running = std::pin::pin!(sub.run_until(std::future::pending::<()>()));
+    assert!(running.as_mut().now_or_never().is_none());
+    sub.kill();
+    settle().await;
+
+    assert!(running.await.is_err());
+    assert!(sub.count_children().await.is_ok());
+}
+
+#[tokio::test]
+async fn shutdowns_from_another_thread_do_not_erase_the_report() {
+    for _ in 0..200 {
+        let tree = Supervisor::dynamic("app").start(&system()).await.unwrap();
+        tree.spawn_once("idle", std::future::pending::<()>())
+            .shutdown(Shutdown::BrutalKill);
+        let other = tree.clone();
+        let repeating =
+            tokio::task::spawn_blocking(move || while other.shutdown().now_or_never().is_none() {});
+        repeating.await.unwrap();
+        assert_eq!(tree.shutdown().await.dropped.len(), 1);
+    }
 }

@@ -24,7 +24,7 @@ use super::turns::FairMutex;
 use crate::error::{CallError, StartError};
 use crate::events::occurrence;
 use crate::events::report::ShutdownReport;
-use crate::events::tree_log::TreeLog;
+use crate::events::tree_log::{ReportReader, TreeLog};
 use crate::machine::{AdminError, Answer, ChildKey, Machine, Request, Restart, Strategy};
 use crate::spawn::GracePeriod;
 use crate::spec::tuning::tuned;
@@ -36,10 +36,36 @@ const LOG_TARGET: &str = "treewarden_supervisor::cell";
 
 /// The lifecycle state of a supervisor.
 #[derive(Clone, Debug)]
-pub(crate) enum State {
+enum State {
     Starting,
     Running,
     Ended(End),
+}
+
+/// The exit of one incarnation. A quick restart must not replace it before a waiter has seen it, so
+/// each incarnation has its own.
+#[derive(Default)]
+struct Exit {
+    end: watch::Sender<Option<End>>,
+    /// Keeps the record of a requested shutdown until the exit, even if no caller waits that long.
+    record: Option<ReportReader>,
+}
+
+impl Exit {
+    fn is_published(&self) -> bool {
+        self.end.borrow().is_some()
+    }
+
+    /// Resolves when the incarnation has exited.
+    fn wait(&self) -> impl Future<Output = End> + use<> {
+        let mut ends = self.end.subscribe();
+        async move {
+            // The sender is replaced only after the exit, so there is no error.
+            let end = ends.wait_for(Option::is_some).await.ok();
+            let end = end.and_then(|end| end.clone());
+            end.unwrap_or(End::of(ExitReason::Killed))
+        }
+    }
 }
 
 /// A handle that holds the addresses of a pool's workers, or of partitions.
@@ -68,8 +94,8 @@ pub(crate) struct SupervisorCell {
     /// A copy of the setting, which snapshots read without locking the core.
     pub(crate) strategy: Mutex<Strategy>,
     state: watch::Sender<State>,
-    /// The reason of the latest exit. A quick restart replaces `state` before a waiter has seen it.
-    exits: watch::Sender<ExitReason>,
+    /// Its lock keeps a shutdown from beginning a new record while the exit completes the old one.
+    exit: Mutex<Exit>,
     /// The parent's observer, or `None` for a root.
     parent: Option<Arc<dyn Observer>>,
     /// The parent's cell, through which children resolve the actors that they use.
@@ -141,7 +167,7 @@ impl SupervisorCell {
             is_dynamic: supervisor.flags.strategy == Strategy::Dynamic,
             strategy: Mutex::new(supervisor.flags.strategy),
             state: watch::Sender::new(State::Starting),
-            exits: watch::Sender::new(ExitReason::Shutdown),
+            exit: Mutex::default(),
             is_last: AtomicBool::new(parent.is_none()),
             token_guards: Mutex::default(),
             parent,
@@ -233,7 +259,16 @@ impl SupervisorCell {
         crate::driver::shell::spawn(self.clone());
     }
 
-    pub(crate) fn set_state(&self, state: State) {
+    /// Records that a new incarnation has begun.
+    pub(crate) fn set_starting(&self) {
+        let mut exit = self.exit.locked();
+        if exit.is_published() {
+            *exit = Exit::default();
+        }
+        self.set_state(State::Starting);
+    }
+
+    fn set_state(&self, state: State) {
         // The state is set even if the waker of a caller panics.
         let _ = contain(|| self.state.send_replace(state));
     }
@@ -266,6 +301,8 @@ impl SupervisorCell {
             // The exit must be announced even if a log subscriber panics.
             let _ = contain(|| self.log.repeats().summarize());
         }
+
+        let mut exit = self.exit.locked();
         if self.log.end_shutdown(&self.path) && !self.is_root() {
             // The log forgets the report of a subtree with its last reader, which may be this one.
             let _reader = self.log.await_report(&self.path, false);
@@ -273,7 +310,9 @@ impl SupervisorCell {
                 self.log.shutdown_report(&self.path, reason.clone()),
             ));
         }
-        self.publish_end(end);
+        self.publish_end(&mut exit, end);
+        drop(exit);
+
         if self.is_root() {
             self.system
                 .emit_event(|| occurrence::tree_ended(&self.path, &reason));
@@ -292,14 +331,24 @@ impl SupervisorCell {
     /// Releases the callers that wait for the exit of a subtree which is removed before its start.
     pub(crate) fn end_if_never_started(&self) {
         if self.incarnation.load(Ordering::Relaxed) == 0 {
-            self.publish_end(End::of(ExitReason::Shutdown));
+            self.publish_end(&mut self.exit.locked(), End::of(ExitReason::Shutdown));
         }
     }
 
-    fn publish_end(&self, end: End) {
-        let reason = end.reason.clone();
-        self.set_state(State::Ended(end));
-        let _ = contain(|| self.exits.send_replace(reason));
+    fn publish_end(&self, exit: &mut Exit, end: End) {
+        exit.record = None;
+        self.set_state(State::Ended(end.clone()));
+        let _ = contain(|| exit.end.send_replace(Some(end)));
+    }
+
+    /// Starts collecting problems for the report of a shutdown that is about to begin, for as long
+    /// as the result is kept.
+    pub(crate) fn begin_record(&self) -> ReportReader {
+        let exit = self.exit.locked();
+        if !exit.is_published() {
+            self.log.begin_record(&self.path, None);
+        }
+        self.log.await_report(&self.path, self.is_root())
     }
 
     /// Starts the report of a shutdown that the exit of this child has caused. If the child is a
@@ -453,24 +502,12 @@ impl SupervisorCell {
         matches!(&*self.state.borrow(), State::Ended(_))
     }
 
-    /// Waits for the supervisor to exit, and returns the reason. For a supervisor that is not a
-    /// root, this is the exit of one incarnation.
+    /// Waits for the supervisor to exit. For a supervisor that is not a root, this is the exit of
+    /// one incarnation.
     ///
     /// The wait begins with the call, not with the first poll.
-    pub(crate) fn ended(&self) -> impl Future<Output = ExitReason> {
-        let mut exits = self.exits.subscribe();
-        let past_exit = match &*self.state.borrow() {
-            State::Ended(end) => Some(end.reason.clone()),
-            State::Starting | State::Running => None,
-        };
-        async move {
-            if let Some(reason) = past_exit {
-                return reason;
-            }
-            // The cell holds the sender, so there is no error.
-            let _ = exits.changed().await;
-            exits.borrow().clone()
-        }
+    pub(crate) fn ended(&self) -> impl Future<Output = End> + use<> {
+        self.exit.locked().wait()
     }
 
     pub(crate) async fn shut_down(&self) -> ShutdownReport {
@@ -479,23 +516,30 @@ impl SupervisorCell {
             return self.log.shutdown_report(&self.path, ExitReason::Shutdown);
         }
 
-        if let Some(report) = self.last_report() {
-            return ShutdownReport::clone(&report);
+        if self.is_root() && !self.has_ended() {
+            self.system
+                .emit_event(|| occurrence::tree_stopping(&self.path));
         }
 
-        let ended = self.ended();
-        if !self.has_ended() {
-            self.log.begin_shutdown(&self.path);
-            self.begin_grace_period();
-            if self.is_root() {
-                self.system
-                    .emit_event(|| occurrence::tree_stopping(&self.path));
+        let ended = {
+            let mut exit = self.exit.locked();
+            if !exit.is_published() {
+                self.log.begin_shutdown(&self.path);
+                exit.record = Some(self.log.await_report(&self.path, self.is_root()));
+                self.begin_grace_period();
+                self.order_shutdown();
             }
+            exit.wait()
+        };
+        self.report_of(ended.await)
+    }
+
+    /// Returns the report of an exit. That of a root stays in the log.
+    pub(crate) fn report_of(&self, end: End) -> ShutdownReport {
+        match end.report {
+            Some(report) => Arc::unwrap_or_clone(report),
+            None => self.log.shutdown_report(&self.path, end.reason),
         }
-        let _reader = self.log.await_report(&self.path, self.is_root());
-        self.order_shutdown();
-        let reason = ended.await;
-        self.log.shutdown_report(&self.path, reason)
     }
 
     // Lookups and inspection.

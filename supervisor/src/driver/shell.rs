@@ -35,7 +35,6 @@ use treewarden_runtime::ExitReason;
 use treewarden_runtime::plumbing::{YieldNow, contain, merge_freed_blocks};
 
 use super::SupervisorCell;
-use super::cell::State;
 use super::core::{End, Message};
 
 /// Spawns the task for the next incarnation of a supervisor, unless it is already running.
@@ -48,7 +47,7 @@ pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
     }
     *cell.grace.locked() = None;
     cell.parent_has_failure.store(false, Ordering::SeqCst);
-    cell.set_state(State::Starting);
+    cell.set_starting();
 
     // No resize can change the children until the task below runs.
     let handles = cell.pool_handles.locked().clone();

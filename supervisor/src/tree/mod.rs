@@ -405,13 +405,17 @@ impl Tree {
     /// Fails without waiting for `signal` if the tree gives up, crashes or is killed. The error's
     /// text is the report.
     pub async fn run_until(&self, signal: impl Future) -> Result<ShutdownReport, TreeFailed> {
-        tokio::select! {
+        // A subtree may already run again when its exit is seen here.
+        let end = tokio::select! {
             biased;
-            _ = self.wait() => {}
-            _ = signal => {}
-        }
+            end = self.cell.ended() => Some(end),
+            _ = signal => None,
+        };
+        let report = match end {
+            Some(end) => self.cell.report_of(end),
+            None => self.shutdown().await,
+        };
 
-        let report = self.shutdown().await;
         if !report.is_failure_of(self.path()) {
             return Ok(report);
         }
@@ -428,7 +432,7 @@ impl Tree {
 
     /// Resolves with the exit reason when the tree has ended for any reason. Cancel safe.
     pub async fn wait(&self) -> ExitReason {
-        self.cell.ended().await
+        self.cell.ended().await.reason
     }
 }
 

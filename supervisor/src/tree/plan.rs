@@ -134,10 +134,7 @@ impl ShutdownPlan {
         cell.begin_grace_period();
 
         // A child that a phase stops may stall, and belongs in the report of the tree.
-        if !cell.has_ended() {
-            cell.log.begin_record(&cell.path, None);
-        }
-        let _reader = cell.log.await_report(&cell.path, cell.is_root());
+        let _record = cell.begin_record();
 
         let mut phases = Vec::new();
         for phase in self.phases {
