@@ -127,3 +127,17 @@ async fn wait_for_a_subtree_ends_if_it_will_never_start() {
     let (reason, _) = tokio::join!(waiting, tree.shutdown());
     assert_eq!(reason.expect("the wait ends").kind(), "shutdown");
 }
+
+#[tokio::test(start_paused = true)]
+async fn each_queued_call_gets_its_own_reply_among_spawns() {
+    let app = Supervisor::one_for_one("app").start(&system()).await;
+    let tree = app.unwrap();
+    let count_after_a_spawn = |_| async {
+        tree.spawn("loop", pending::<()>);
+        tree.count_children().await.unwrap().specs
+    };
+    let counts = futures_util::future::join_all((0..20).map(count_after_a_spawn));
+    let (started, counts) = tokio::join!(biased; tree.start_child(slow("slow")), counts);
+    started.unwrap();
+    assert!(counts.into_iter().eq(2..22));
+}
