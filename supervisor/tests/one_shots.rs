@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 use tracing::Level;
-use treewarden_runtime::{ExitReason, Failure};
+use treewarden_runtime::{Dispatcher, ExitReason, Failure, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, Tree};
 use treewarden_testkit::LogCapture;
 
@@ -213,4 +213,21 @@ fn future_ends_with_its_runtime() {
     let connection = tree.spawn_once("connection", pending::<()>());
     drop(runtime);
     assert!(connection.is_finished());
+}
+
+#[tokio::test(start_paused = true)]
+async fn future_times_out_on_a_dispatcher_with_another_clock() {
+    let mut runtime = tokio::runtime::Builder::new_multi_thread();
+    let runtime = runtime.worker_threads(1).enable_time().build().unwrap();
+    let system = System::builder("test").dispatcher("real", runtime.handle().clone());
+    let sub =
+        Child::from(Supervisor::dynamic("sub")).dispatcher(Dispatcher::Dispatcher("real".into()));
+    let tree = Supervisor::one_for_one("app").child(sub);
+    let tree = tree.start(&system.build()).await.unwrap();
+
+    let sub = tree.supervisor("sub").unwrap();
+    sub.spawn_once("stuck", pending::<()>())
+        .shutdown(Shutdown::Timeout(SECOND / 10));
+    assert_eq!(tree.shutdown().await.stalled.len(), 1);
+    runtime.shutdown_background();
 }

@@ -63,6 +63,15 @@ impl ChildKind for Counted {
     }
 }
 
+/// Counts its drop as one step.
+struct Step(Arc<AtomicUsize>);
+
+impl Drop for Step {
+    fn drop(&mut self) {
+        self.0.fetch_add(1, SeqCst);
+    }
+}
+
 /// A root, and the dynamic supervisor below it.
 struct Crowd {
     root: Tree,
@@ -105,6 +114,19 @@ impl Crowd {
             }) as Box<dyn ChildKind>)
         });
         child.shutdown(Shutdown::Timeout(TIMEOUT))
+    }
+
+    /// Spawns one-shot futures that never return, and lets them start.
+    async fn spawn_stuck_futures(&self) {
+        for _ in 0..CHILDREN {
+            let step = Step(self.steps.clone());
+            let job = self.crowd.spawn_once("job", async move {
+                let _step = step;
+                pending::<()>().await
+            });
+            job.shutdown(Shutdown::Timeout(TIMEOUT));
+        }
+        tokio::time::sleep(TIMEOUT).await;
     }
 
     /// Lets a millisecond pass in each turn of this task, until `total` steps have been taken.
@@ -174,22 +196,62 @@ async fn call_between_two_slices_is_rejected() {
 
 #[tokio::test(start_paused = true)]
 async fn one_shot_futures_are_dropped_in_slices() {
-    struct Step(Arc<AtomicUsize>);
-    impl Drop for Step {
-        fn drop(&mut self) {
-            self.0.fetch_add(1, SeqCst);
-        }
-    }
-
     let crowd = Crowd::empty().await;
-    for _ in 0..CHILDREN {
-        let step = Step(crowd.steps.clone());
-        crowd.crowd.spawn_once("job", async move {
-            let _step = step;
-            pending::<()>().await
-        });
-    }
-    tokio::time::sleep(TIMEOUT).await;
+    crowd.spawn_stuck_futures().await;
     crowd.crowd.kill();
     crowd.assert_sliced(CHILDREN).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_shot_futures_are_stopped_in_slices() {
+    let crowd = Crowd::empty().await;
+    for _ in 0..CHILDREN {
+        crowd.crowd.spawn_once("job", pending::<()>());
+    }
+    tokio::time::sleep(TIMEOUT).await;
+
+    let tree = crowd.crowd.clone();
+    let other_task = tokio::spawn(async move {
+        let mut seen = 0;
+        while seen < CHILDREN {
+            YieldNow::default().await;
+            let futures = tree.inspect().children;
+            let stopping = futures.iter().filter(|future| future.state == "stopping");
+            let before = std::mem::replace(&mut seen, stopping.count());
+            assert!(seen - before <= STEPS_MAX, "{} at once", seen - before);
+        }
+    });
+    crowd.root.shutdown().await;
+    other_task.await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn stuck_one_shot_futures_time_out_in_slices() {
+    let crowd = Crowd::empty().await;
+    crowd.spawn_stuck_futures().await;
+
+    // The clock stands still during the stop, so that all futures have the same deadline.
+    let overdue = async {
+        tokio::time::sleep(TIMEOUT / 2).await;
+        crowd.assert_sliced(CHILDREN).await;
+    };
+    let (report, ()) = tokio::join!(crowd.root.shutdown(), overdue);
+    let killed = report.stalled.iter().map(|stall| stall.path.to_string());
+    assert!(killed.eq((1..=CHILDREN).map(|number| format!("/app/crowd/job#{number}"))));
+}
+
+#[tokio::test(start_paused = true)]
+async fn killed_one_shot_future_is_not_polled_before_its_slice() {
+    let crowd = Crowd::empty().await;
+    crowd.spawn_stuck_futures().await;
+    let (resume, resumed) = tokio::sync::oneshot::channel();
+    let last = crowd.crowd.spawn_once("last", resumed);
+    tokio::time::sleep(TIMEOUT).await;
+
+    crowd.crowd.kill();
+    while crowd.steps.load(SeqCst) == 0 {
+        YieldNow::default().await;
+    }
+    resume.send(()).unwrap();
+    assert!(matches!(last.await, ExitReason::Killed));
 }

@@ -18,6 +18,7 @@ use treewarden_runtime::{
 };
 
 use super::ChildSite;
+use super::core::one_shots::Orders;
 use super::core::{ChildEntry, Core, End, Message};
 use super::inbox::Inbox;
 use super::turns::FairMutex;
@@ -88,6 +89,7 @@ pub(crate) struct SupervisorCell {
     pub(crate) work_runtime: Handle,
     pub(crate) core: FairMutex<Core>,
     pub(crate) inbox: Inbox,
+    pub(crate) one_shot_orders: Orders,
     /// The reference through which children report to this supervisor.
     pub(crate) myself: Weak<SupervisorCell>,
     is_dynamic: bool,
@@ -163,6 +165,7 @@ impl SupervisorCell {
             work_runtime,
             core: FairMutex::new(Core::new(Machine::new(supervisor.flags.clone(), seed))),
             inbox: Inbox::default(),
+            one_shot_orders: Orders::default(),
             myself: myself.clone(),
             is_dynamic: supervisor.flags.strategy == Strategy::Dynamic,
             strategy: Mutex::new(supervisor.flags.strategy),

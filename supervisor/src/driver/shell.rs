@@ -117,7 +117,7 @@ impl Incarnation {
                 core.guarded(cell, |core| {
                     has_work_left = core.take_turn(cell);
                     end = core.end(cell);
-                    has_work_left |= core.has_unwoken_futures();
+                    has_work_left |= core.has_one_shot_slices_left();
                 });
                 match (&core.crash, end) {
                     (Some(panic), end) if end.is_some() || core.is_broken => {

@@ -2,7 +2,7 @@
 //!
 //! A server starts one for each connection, so it bypasses the state machine. It only has a slot in
 //! its supervisor's [table](crate::driver::core::one_shots), and it enforces its own shutdown
-//! timeout.
+//! timeout, at the end of which the supervisor wakes it.
 
 use std::borrow::Cow;
 use std::cell::Cell;
@@ -14,7 +14,7 @@ use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 use tokio::runtime::Handle;
-use tokio::time::{Instant, Sleep, sleep_until};
+use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 use treewarden_runtime::plumbing::{Contained, contain, log_drop_panic};
@@ -97,6 +97,8 @@ struct State {
     setting: Setting,
     /// When the supervisor began to wait for the future.
     stopped_at: Option<Instant>,
+    /// The deadline at which the supervisor will wake the task.
+    alarm: Option<Instant>,
     /// Set if the future must be dropped now, with this exit reason.
     cut: Option<ExitReason>,
     exit: Option<ExitReason>,
@@ -131,32 +133,30 @@ impl OneShot {
         self.state.locked().deadline()
     }
 
-    /// Changes the state, and returns the task that must be woken to read it.
-    fn change(&self, change: impl FnOnce(&mut State)) -> Option<Waker> {
-        let mut state = self.state.locked();
-        change(&mut state);
-        state.task.take()
-    }
-
     /// Changes the state, and makes the task read it.
     fn order(&self, change: impl FnOnce(&mut State)) {
-        if let Some(task) = self.change(change) {
+        let mut state = self.state.locked();
+        change(&mut state);
+        let task = state.task.take();
+        drop(state);
+        if let Some(task) = task {
             task.wake();
         }
     }
 
-    /// Starts the future's shutdown timeout, unless it is running already. The caller wakes the task.
-    pub(crate) fn stop(&self, now: Instant) -> Option<Waker> {
-        self.change(|state| state.stopped_at = state.stopped_at.or(Some(now)))
+    /// Makes the task check its supervisor's orders and its deadline.
+    pub(crate) fn wake(&self) {
+        // The task may run on a runtime with another clock, and then needs a new alarm.
+        self.order(|state| state.alarm = None);
     }
 
-    /// Drops the future at its next await, once the caller has woken the task.
-    pub(crate) fn kill(&self) -> Option<Waker> {
-        self.change(|state| state.cut = Some(ExitReason::Killed))
+    /// Starts the future's shutdown timeout, unless it is running already.
+    pub(crate) fn stop(&self, now: Instant) {
+        self.order(|state| state.stopped_at = state.stopped_at.or(Some(now)));
     }
 
     /// Drops the future at its next await.
-    pub(super) fn cut(&self, reason: ExitReason) {
+    pub(crate) fn cut(&self, reason: ExitReason) {
         self.order(|state| state.cut = Some(reason));
     }
 
@@ -268,7 +268,6 @@ pub(super) fn start(
         cell: cell.clone(),
         slot,
         spawned_at,
-        timer: None,
     };
     cell.system.spawn_named_task(runtime, &shared.name, task);
     shared
@@ -291,8 +290,6 @@ struct Task {
     cell: Arc<SupervisorCell>,
     slot: usize,
     spawned_at: &'static Location<'static>,
-    /// Created when the supervisor stops the future.
-    timer: Option<Pin<Box<Sleep>>>,
 }
 
 impl Task {
@@ -303,6 +300,16 @@ impl Task {
             if let Some(reason) = state.cut.take() {
                 return Poll::Ready(End::Cut(reason));
             }
+
+            // The orders are read under the lock, so that the supervisor's wake-up is not missed.
+            let orders = &self.cell.one_shot_orders;
+            if orders.is_killed(self.shared.number) {
+                return Poll::Ready(End::Cut(ExitReason::Killed));
+            }
+            if orders.is_stopping() {
+                state.stopped_at.get_or_insert_with(Instant::now);
+            }
+
             if state.stopped_at.is_some() && state.setting.get() == Shutdown::BrutalKill {
                 return Poll::Ready(End::Cut(ExitReason::Killed));
             }
@@ -321,7 +328,7 @@ impl Task {
         let future = self.future.as_mut();
         let future = future.expect("a task is not polled after its end");
         let reason = match contain(|| future.as_mut().poll(cx)) {
-            Ok(Poll::Pending) => return self.poll_deadline(deadline, cx),
+            Ok(Poll::Pending) => return self.poll_deadline(deadline),
             Ok(Poll::Ready(Ok(()))) => ExitReason::Normal,
             Ok(Poll::Ready(Err(failure))) => ExitReason::Failed(failure.or_at(self.spawned_at)),
             Err(panic) => ExitReason::Panicked(panic),
@@ -329,19 +336,19 @@ impl Task {
         Poll::Ready(End::Exited(reason))
     }
 
-    fn poll_deadline(&mut self, deadline: Option<Instant>, cx: &mut Context<'_>) -> Poll<End> {
+    fn poll_deadline(&self, deadline: Option<Instant>) -> Poll<End> {
         let Some(deadline) = deadline else {
             return Poll::Pending;
         };
-        // A future that spends its whole cooperative budget in each poll starves the timer.
         if Instant::now() >= deadline {
             return Poll::Ready(End::Overdue);
         }
-        self.timer.take_if(|timer| timer.deadline() != deadline);
-        let timer = self
-            .timer
-            .get_or_insert_with(|| Box::pin(sleep_until(deadline)));
-        timer.as_mut().poll(cx).map(|()| End::Overdue)
+        let earlier_alarm = self.shared.state.locked().alarm.replace(deadline);
+        if earlier_alarm != Some(deadline) {
+            let mut core = self.cell.core.locked();
+            core.set_alarm(&self.cell, self.slot, deadline);
+        }
+        Poll::Pending
     }
 
     /// Drops the future, reports an abnormal exit, and leaves the supervisor.
@@ -405,7 +412,7 @@ impl Task {
 
     #[cold]
     fn report_exit(&self, reason: ExitReason) {
-        let is_stopping = self.shared.is_stopping();
+        let is_stopping = self.shared.is_stopping() || self.cell.one_shot_orders.is_stopping();
         self.shared.report(&self.cell, |id, generation| {
             if is_stopping {
                 Report::StoppedBadly {

@@ -115,7 +115,7 @@ impl Core {
                 self.stop_work(cell);
             }
             DrainCommand::AwaitWork => self.await_work(cell),
-            DrainCommand::DropWork => self.drop_work(),
+            DrainCommand::DropWork => self.drop_work(cell),
             DrainCommand::CancelRestart { child } => self.note_unfinished(cell, child),
             DrainCommand::CancelRenewal { child } => {
                 // Only an actor hands work over. Any other child has finished as after a stop.

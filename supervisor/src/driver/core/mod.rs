@@ -191,10 +191,7 @@ impl Core {
         self.is_running = false;
         self.cause = None;
         self.timers.clear();
-        self.cut_one_shots();
-        while self.one_shots.wake_slice() {}
-        self.one_shots = OneShots::default();
-        self.machine.set_has_work(false);
+        self.reset_one_shots(cell);
         if self.is_beyond_restart() {
             self.abandon();
         }
@@ -377,7 +374,7 @@ impl Core {
 
     /// Handles one batch of inbox messages, then fires due timers. Returns whether work is left.
     pub(crate) fn take_turn(&mut self, cell: &SupervisorCell) -> bool {
-        self.one_shots.wake_slice();
+        let has_woken_futures = self.one_shots.wake_slice();
         // Commands are also left over if one of them panicked while it ran inline in a child's task.
         self.execute(cell);
         let mut handled = 0;
@@ -391,7 +388,7 @@ impl Core {
             } else if matches!(message, Message::Kill) {
                 // Only one-shot futures are left. Any other message is dropped, which fails its
                 // call.
-                self.cut_one_shots();
+                self.cut_one_shots(cell);
             }
         }
         if let Some(count) = &mut self.messages_before_timers {
@@ -406,7 +403,7 @@ impl Core {
         if !cell.inbox.is_empty() {
             cell.inbox.wake();
         }
-        is_full || self.has_commands_left
+        is_full || has_woken_futures || self.has_commands_left
     }
 
     /// Passes a message to the machine, and executes the resulting commands.
@@ -469,7 +466,7 @@ impl Core {
                 // A thread that watches a token of the program does not exit until it is cancelled.
                 cell.cancel_tokens();
                 // The machine does not know the one-shot futures, so it cannot kill them.
-                self.cut_one_shots();
+                self.cut_one_shots(cell);
                 Event::Kill
             }
         };
@@ -620,7 +617,7 @@ impl Core {
     pub(crate) fn needs_its_task(&self) -> bool {
         let is_due_sooner = |timer| self.sleeps_until.is_none_or(|sleeps| timer < sleeps);
         self.cause.is_some()
-            || self.has_unwoken_futures()
+            || self.has_one_shot_slices_left()
             || self.next_timer().is_some_and(is_due_sooner)
     }
 

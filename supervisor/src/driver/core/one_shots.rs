@@ -4,13 +4,19 @@
 //! awaited or dropped; see its module `draining`. Code outside the tree may add one at any time, so
 //! the supervisor accepts them until its other children have exited and the table is empty. Each
 //! phase has a deadline, so a steady supply of new futures cannot prolong a shutdown forever.
+//!
+//! There may be a million futures, so no step visits them all. A stop or a kill takes effect at once
+//! through [`Orders`], and the supervisor's task then wakes the futures in slices. It also wakes them
+//! at their deadlines, because tokio would wake all tasks with the same deadline together.
 
-use std::collections::VecDeque;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
-use std::task::Waker;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_runtime::ExitReason;
 
 use super::Core;
 use super::execute::SLICE;
@@ -21,7 +27,25 @@ use crate::spawn::OneShot;
 /// The maximum number of slots that an empty table retains.
 const SPARE: usize = 1024;
 
-/// The progress of a drain. `until` is the end of the phase, or `None` if it has no limit.
+/// What a supervisor has ordered all its one-shot futures to do. Each reads it before every poll.
+#[derive(Default)]
+pub(crate) struct Orders {
+    is_stopping: AtomicBool,
+    /// The futures up to this number are killed.
+    killed_up_to: AtomicU64,
+}
+
+impl Orders {
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.is_stopping.load(Ordering::Acquire)
+    }
+
+    pub(crate) fn is_killed(&self, number: u64) -> bool {
+        number <= self.killed_up_to.load(Ordering::Acquire)
+    }
+}
+
+/// The progress of a drain. The last three phases last until the futures' latest deadline.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Phase {
     #[default]
@@ -29,20 +53,39 @@ enum Phase {
     /// The state machine is stopping other children.
     WithChildren,
     /// The state machine is waiting for the futures.
-    Awaited { until: Option<Instant> },
+    Awaited,
     /// The other children have exited.
-    AfterChildren { until: Option<Instant> },
-    /// New futures are rejected. At `until`, the remaining ones are abandoned.
-    Closed { until: Option<Instant> },
+    AfterChildren,
+    /// New futures are rejected. Those that remain `abandon_after` the deadline are abandoned.
+    Closed { abandon_after: Option<Duration> },
 }
 
 #[derive(Default)]
 pub(crate) struct OneShots {
     slots: Vec<Option<Arc<OneShot>>>,
     free: Vec<usize>,
+    /// The number of the newest future.
+    last_number: u64,
     phase: Phase,
-    /// The tasks of futures that were stopped or killed together. They are woken in slices.
-    unwoken: VecDeque<Waker>,
+    /// The slots that a stop has yet to visit.
+    to_stop: Range<usize>,
+    /// The slots whose futures have yet to be woken after a kill.
+    to_wake: Range<usize>,
+    /// The slots whose futures have yet to be abandoned.
+    to_abandon: Range<usize>,
+    /// The latest deadline that the last stop has found, or `None` if a future has none.
+    latest: Option<Instant>,
+    /// When to wake which slot. The entry of a future that has exited stays, and does no harm.
+    alarms: BTreeSet<(Instant, usize)>,
+    /// Whether this turn has woken an overdue future, which exits once the supervisor yields.
+    has_woken_overdue: bool,
+}
+
+/// Removes the next slice from a range of slots, and returns it.
+fn take_slice(slots: &mut Range<usize>) -> Range<usize> {
+    let slice = slots.start..slots.end.min(slots.start + SLICE);
+    slots.start = slice.end;
+    slice
 }
 
 impl OneShots {
@@ -62,10 +105,6 @@ impl OneShots {
     pub(crate) fn in_slots(&self, slots: Range<usize>) -> impl Iterator<Item = &OneShot> {
         let slots = self.slots.iter().skip(slots.start).take(slots.len());
         slots.filter_map(Option::as_deref)
-    }
-
-    fn all(&self) -> impl Iterator<Item = &OneShot> {
-        self.in_slots(0..self.slots.len())
     }
 
     /// Adds a future, and returns its slot.
@@ -91,46 +130,78 @@ impl OneShots {
         }
         self.free.push(slot);
         if self.is_empty() && self.slots.len() > SPARE {
-            self.clear();
+            self.slots = Vec::new();
+            self.free = Vec::new();
         }
         self.is_empty() && self.phase != Phase::Serving
     }
 
-    fn clear(&mut self) {
-        self.slots = Vec::new();
-        self.free = Vec::new();
+    /// Begins to start the shutdown timeout of each future, and to find the latest deadline.
+    fn stop_all(&mut self) {
+        self.to_stop = 0..self.slots.len();
+        self.latest = Some(Instant::now());
     }
 
-    /// Starts the shutdown timeout of each future, and returns the latest deadline.
-    fn stop_all(&mut self) -> Option<Instant> {
+    /// Wakes a slice of the futures that were killed, or else of those that are to be stopped.
+    fn visit_slice(&mut self) {
         let now = Instant::now();
-        let mut latest = Some(now);
-        for future in self.slots.iter().flatten() {
-            self.unwoken.extend(future.stop(now));
+        if !self.to_wake.is_empty() {
+            let slice = take_slice(&mut self.to_wake);
+            self.in_slots(slice).for_each(OneShot::wake);
+            // A future is not hung before it has been woken.
+            self.latest = self.latest.map(|latest| latest.max(now));
+            return;
+        }
+
+        let slice = take_slice(&mut self.to_stop);
+        let mut latest = self.latest;
+        for future in self.in_slots(slice) {
+            future.stop(now);
             latest = latest.and_then(|latest| Some(latest.max(future.deadline()?)));
         }
-        latest
+        self.latest = latest;
     }
 
-    /// Wakes a slice of the futures that have an unread order. Returns whether any are left.
+    /// Wakes the next slice of futures for an order, or else for their deadlines. Returns whether
+    /// the supervisor's task must yield to them, and then take another turn.
     pub(super) fn wake_slice(&mut self) -> bool {
-        let count = self.unwoken.len().min(SLICE);
-        self.unwoken.drain(..count).for_each(Waker::wake);
-        !self.unwoken.is_empty()
+        self.has_woken_overdue = false;
+        if !self.to_wake.is_empty() || !self.to_stop.is_empty() {
+            self.visit_slice();
+            return true;
+        }
+
+        let mut woken = 0;
+        while woken < SLICE
+            && let Some(&(deadline, slot)) = self.alarms.first()
+            && deadline <= Instant::now()
+        {
+            woken += 1;
+            self.alarms.pop_first();
+            self.in_slots(slot..slot + 1).for_each(OneShot::wake);
+            // A steady supply of later deadlines must not prolong the phase.
+            self.has_woken_overdue |= Some(deadline) <= self.latest;
+        }
+        woken > 0
+    }
+
+    fn has_slices_left(&self) -> bool {
+        !(self.to_stop.is_empty() && self.to_wake.is_empty() && self.to_abandon.is_empty())
     }
 
     /// Returns when the current phase ends.
     fn timer(&self) -> Option<Instant> {
         match self.phase {
             Phase::Serving | Phase::WithChildren => None,
-            Phase::Awaited { until } | Phase::AfterChildren { until } | Phase::Closed { until } => {
-                until
-            }
+            Phase::Awaited | Phase::AfterChildren => self.latest,
+            Phase::Closed { abandon_after } => self.latest?.checked_add(abandon_after?),
         }
     }
 
     fn is_due(&self) -> bool {
-        self.timer().is_some_and(|until| until <= Instant::now())
+        !self.has_slices_left()
+            && !self.has_woken_overdue
+            && self.timer().is_some_and(|until| until <= Instant::now())
     }
 }
 
@@ -140,12 +211,22 @@ impl Core {
     pub(super) fn drain_timer(&self) -> Option<Instant> {
         let is_closed = matches!(self.one_shots.phase, Phase::Closed { .. });
         let timer = self.one_shots.timer();
-        timer.filter(|_| !is_closed || self.machine.has_ended())
+        let timer = timer.filter(|_| !is_closed || self.machine.has_ended());
+        let alarm = self.one_shots.alarms.first().map(|(at, _)| *at);
+        timer.into_iter().chain(alarm).min()
     }
 
-    /// Returns whether the supervisor's task has to take another turn to wake one-shot futures.
-    pub(crate) fn has_unwoken_futures(&self) -> bool {
-        !self.one_shots.unwoken.is_empty()
+    /// Returns whether the supervisor's task has to take another turn for its one-shot futures.
+    pub(crate) fn has_one_shot_slices_left(&self) -> bool {
+        self.one_shots.has_slices_left()
+    }
+
+    /// Makes the supervisor's task wake the future in this slot at its deadline.
+    pub(crate) fn set_alarm(&mut self, cell: &SupervisorCell, slot: usize, deadline: Instant) {
+        self.one_shots.alarms.insert((deadline, slot));
+        if self.sleeps_until.is_none_or(|sleeps| deadline < sleeps) {
+            cell.inbox.wake();
+        }
     }
 
     /// Returns whether `children_max` leaves no slot for another one-shot future.
@@ -162,7 +243,8 @@ impl Core {
             return None;
         }
         self.machine.set_has_work(true);
-        Some(cell.next_number())
+        self.one_shots.last_number = cell.next_number();
+        Some(self.one_shots.last_number)
     }
 
     /// Removes a future that has exited.
@@ -200,14 +282,17 @@ impl Core {
     /// Executes `StopWork`.
     pub(super) fn stop_work(&mut self, cell: &SupervisorCell) {
         if self.stops_for_failure(cell) {
-            return self.cut_one_shots();
+            return self.cut_one_shots(cell);
         }
         if cell.is_root() && !self.one_shots.is_empty() {
             // The program's own token may make children return during the drain.
             self.machine.wind_down();
         }
+
+        let orders = &cell.one_shot_orders;
+        orders.is_stopping.store(true, Ordering::Release);
         self.one_shots.stop_all();
-        self.one_shots.wake_slice();
+        self.one_shots.visit_slice();
         self.one_shots.phase = Phase::WithChildren;
     }
 
@@ -217,21 +302,22 @@ impl Core {
             // The futures are never polled again, so they no longer need any child.
             return self.machine.handle(Event::WorkAwaited, self.now());
         }
-        let until = self.one_shots.stop_all();
-        self.one_shots.phase = Phase::Awaited { until };
+        self.one_shots.stop_all();
+        self.one_shots.phase = Phase::Awaited;
         cell.inbox.wake();
     }
 
     /// Executes `DropWork`: drops all one-shot futures at their next await.
-    pub(super) fn drop_work(&mut self) {
-        let OneShots { slots, unwoken, .. } = &mut self.one_shots;
-        unwoken.extend(slots.iter().flatten().filter_map(|future| future.kill()));
-        self.one_shots.wake_slice();
+    pub(super) fn drop_work(&mut self, cell: &SupervisorCell) {
+        let killed_up_to = &cell.one_shot_orders.killed_up_to;
+        killed_up_to.fetch_max(self.one_shots.last_number, Ordering::Release);
+        self.one_shots.to_wake = 0..self.one_shots.slots.len();
+        self.one_shots.visit_slice();
     }
 
     /// Responds to `AwaitWork` once the wait is over.
     pub(super) fn advance_drain(&mut self, cell: &SupervisorCell) {
-        if matches!(self.one_shots.phase, Phase::Awaited { .. })
+        if self.one_shots.phase == Phase::Awaited
             && (self.one_shots.is_empty() || self.one_shots.is_due())
         {
             self.one_shots.phase = Phase::WithChildren;
@@ -243,44 +329,70 @@ impl Core {
     /// Continues the drain after the other children have exited. Returns whether it is complete.
     pub(super) fn finish_drain(&mut self, cell: &SupervisorCell) -> bool {
         match self.one_shots.phase {
-            _ if self.one_shots.is_empty() => self.one_shots.phase = Phase::Closed { until: None },
-            Phase::Closed { .. } if self.one_shots.is_due() => self.abandon_one_shots(cell),
-            Phase::AfterChildren { .. } if self.one_shots.is_due() => {
-                let deadline = self.one_shots.stop_all();
-                self.close_one_shots(deadline);
+            _ if self.one_shots.is_empty() => self.close_one_shots(),
+            Phase::Closed { .. } => {
+                if self.one_shots.is_due() {
+                    self.one_shots.to_abandon = 0..self.one_shots.slots.len();
+                }
+                self.abandon_slice(cell);
             }
-            Phase::Closed { .. } | Phase::AfterChildren { .. } => {}
-            _ => {
-                let until = self.one_shots.stop_all();
-                self.one_shots.phase = Phase::AfterChildren { until };
+            Phase::AfterChildren if self.one_shots.is_due() => {
+                self.one_shots.stop_all();
+                self.close_one_shots();
+            }
+            Phase::AfterChildren => {}
+            Phase::Serving | Phase::WithChildren | Phase::Awaited => {
+                self.one_shots.stop_all();
+                self.one_shots.phase = Phase::AfterChildren;
             }
         }
         self.one_shots.is_empty()
     }
 
     /// Drops all one-shot futures at their next await, and rejects new ones.
-    pub(super) fn cut_one_shots(&mut self) {
-        self.drop_work();
-        self.close_one_shots(Some(Instant::now()));
+    pub(super) fn cut_one_shots(&mut self, cell: &SupervisorCell) {
+        // The futures get no more time, so their deadlines no longer count.
+        self.one_shots.to_stop = 0..0;
+        self.one_shots.latest = Some(Instant::now());
+        self.drop_work(cell);
+        self.close_one_shots();
     }
 
-    /// Rejects new futures. The last of the present ones is dropped at `deadline`.
-    fn close_one_shots(&mut self, deadline: Option<Instant>) {
+    /// Empties the table after the supervisor's exit. Futures are left only if it has crashed, or if
+    /// its runtime was dropped.
+    pub(super) fn reset_one_shots(&mut self, cell: &SupervisorCell) {
+        self.cut_one_shots(cell);
+        while !self.one_shots.to_wake.is_empty() {
+            self.one_shots.visit_slice();
+        }
+
+        self.one_shots = OneShots::default();
+        let orders = &cell.one_shot_orders;
+        orders.is_stopping.store(false, Ordering::Release);
+        self.machine.set_has_work(false);
+    }
+
+    /// Rejects new futures.
+    fn close_one_shots(&mut self) {
         let flags = self.machine.flags();
-        let hung_after = flags.hung_after.filter(|_| flags.abandon_hung);
-        let until = deadline.and_then(|deadline| deadline.checked_add(hung_after?));
-        self.one_shots.phase = Phase::Closed { until };
+        let abandon_after = flags.hung_after.filter(|_| flags.abandon_hung);
+        self.one_shots.phase = Phase::Closed { abandon_after };
     }
 
-    fn abandon_one_shots(&mut self, cell: &SupervisorCell) {
-        for future in self.one_shots.all() {
+    fn abandon_slice(&mut self, cell: &SupervisorCell) {
+        for slot in take_slice(&mut self.one_shots.to_abandon) {
+            let Some(future) = self.one_shots.slots.get_mut(slot).and_then(Option::take) else {
+                continue;
+            };
+            self.one_shots.free.push(slot);
             future.report_stall(cell);
             future.report(cell, |id, generation| Report::Hung {
                 id,
                 generation,
                 abandoned: true,
             });
+            // No alarm reaches it any more.
+            future.cut(ExitReason::Killed);
         }
-        self.one_shots.clear();
     }
 }
