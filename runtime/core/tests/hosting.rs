@@ -3,7 +3,7 @@
 
 use std::{
     panic::Location,
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, OnceLock},
     time::Duration,
 };
 
@@ -17,9 +17,10 @@ use tokio::{
     },
 };
 use treewarden_runtime::{
-    ActorRef, AddressState, AskError, DeadLetterReason, Failure, HandlerBudget, Init, System,
-    TellError,
-    host::{HostHandle, HostSpec, Life},
+    Actor, ActorRef, AddressState, AskError, Context, DeadLetterReason, Dispatcher, Failure,
+    HandlerBudget, Init, MessageContext, System, TellError,
+    host::{HostHandle, HostSpec, Life, Observer},
+    plumbing::guest::Travelling,
 };
 
 struct Hosted {
@@ -308,21 +309,14 @@ async fn unread_monitor_events_are_merged_and_counted() {
 #[tokio::test(start_paused = true)]
 async fn idle_monitoring_actor_receives_each_exit() {
     struct Listener(ActorRef<Msg>, Log);
-    impl treewarden_runtime::Actor for Listener {
+    impl Actor for Listener {
         type Msg = treewarden_runtime::MonitorEvent;
         type Error = Failure;
-        async fn started(
-            &mut self,
-            cx: &mut treewarden_runtime::Context<Self>,
-        ) -> Result<(), Failure> {
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
             cx.monitor(&self.0, |event| event);
             Ok(())
         }
-        async fn handle(
-            &mut self,
-            event: Self::Msg,
-            _: &mut treewarden_runtime::Context<Self>,
-        ) -> Result<(), Failure> {
+        async fn handle(&mut self, event: Self::Msg, _: &mut Context<Self>) -> Result<(), Failure> {
             self.1.push(describe(&event));
             Ok(())
         }
@@ -394,4 +388,58 @@ async fn watched_factory_is_dropped_in_its_task_not_by_the_watchdog() {
         .unwrap();
     handle.retire();
     assert_eq!(soon(is_closed.recv()).await, Some(true));
+}
+
+/// An actor whose messages are their own handlers.
+struct Runner;
+
+type Run = Box<dyn FnOnce(&mut Context<Runner>) + Send>;
+
+impl Actor for Runner {
+    type Msg = Run;
+    type Error = Failure;
+
+    async fn handle(&mut self, run: Run, cx: &mut Context<Self>) -> Result<(), Failure> {
+        run(cx);
+        Ok(())
+    }
+}
+
+fn runner(spec: HostSpec, observer: Arc<dyn Observer>) -> (ActorRef<Run>, HostHandle) {
+    let factory = |_| async { Ok(Some(Runner)) };
+    let (actor, handle) = system().host(spec, factory, observer).unwrap();
+    handle.start();
+    (actor, handle)
+}
+
+/// Returns the result of `read` in the handler of an ask.
+async fn read(actor: &ActorRef<Run>, read: fn(&mut Context<Runner>) -> bool) -> bool {
+    let asking = actor.ask(|reply| -> Run { Box::new(move |cx| reply.send(read(cx))) });
+    soon(asking).await.unwrap()
+}
+
+/// Restarts its address within the poll in which it exits, as a supervisor without a backoff does.
+#[derive(Default)]
+struct RestartsAtOnce(OnceLock<HostHandle>);
+
+impl Observer for RestartsAtOnce {
+    fn on_life(&self, event: Life) {
+        if let (Life::Exited { .. }, Some(handle)) = (event, self.0.get()) {
+            handle.mark(AddressState::Restarting);
+            handle.start();
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn next_incarnation_does_not_inherit_the_crashed_messages_deadline() {
+    let observer = Arc::new(RestartsAtOnce::default());
+    let (actor, handle) = runner(HostSpec::new("/runner"), observer.clone());
+    observer.0.set(handle).unwrap();
+
+    let deadline = tokio::time::Instant::now() + Duration::from_secs(1);
+    let context = MessageContext::new().with_deadline(deadline);
+    let crash: Run = Box::new(|_| panic!("on purpose"));
+    actor.try_tell_with(crash, context).unwrap();
+    assert!(read(&actor, |_| MessageContext::inherited().is_none()).await);
 }

@@ -202,6 +202,9 @@ where
             None => Guarded::new(cell, serve(serving, &mut instance)).await,
         };
 
+        // An interrupted handler leaves its context behind, and the guard outlives the incarnation.
+        serving.inherited = None;
+
         // After a kill or a panic the state cannot be trusted, so those exits skip `stopped`.
         let mut reason = match ended {
             Ended::Returned(Ok(None)) => return Outcome::Rests,
