@@ -209,6 +209,42 @@ async fn an_actor_that_stops_waits_for_its_tasks() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn orderly_exit_waits_for_a_task_that_its_cleanup_starts() {
+    struct Flusher(Log);
+    impl Actor for Flusher {
+        type Msg = Reply<()>;
+        type Error = Failure;
+
+        async fn handle(
+            &mut self,
+            reply: Reply<()>,
+            cx: &mut Context<Self>,
+        ) -> Result<(), Failure> {
+            reply.send(());
+            cx.stop();
+            Ok(())
+        }
+
+        async fn stopped(&mut self, _: &ExitReason, cx: &mut Context<Self>) {
+            let log = self.0.clone();
+            let flush = async move {
+                sleep(2 * SECOND).await;
+                let inherits = MessageContext::inherited().is_some();
+                note(&log, format!("flushed, inherits: {inherits}"));
+            };
+            cx.spawn(flush).await;
+        }
+    }
+
+    // The deadline of the last message must not limit the asks of the task.
+    let log = Log::default();
+    let flusher = System::new("test").spawn(Flusher(log.clone()));
+    flusher.ask(|reply| reply).timeout(SECOND).await.unwrap();
+    assert!(matches!(flusher.closed().await, ExitReason::Normal));
+    assert_eq!(lines(&log), ["flushed, inherits: false"]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_actor_that_drains_handles_the_results_of_its_tasks() {
     let (worker, log) = worker(8);
     worker.tell(Msg::Work(SECOND, "result")).await.unwrap();

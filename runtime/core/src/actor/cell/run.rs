@@ -208,7 +208,11 @@ where
         // After a kill or a panic the state cannot be trusted, so those exits skip `stopped`.
         let mut reason = match ended {
             Ended::Returned(Ok(None)) => return Outcome::Rests,
-            Ended::Returned(Ok(Some(reason))) => reason,
+            // The cleanup is not part of the last message's request.
+            Ended::Returned(Ok(Some(reason))) => {
+                instance.cx.message = None;
+                reason
+            }
             Ended::Returned(Err(Interrupted::Failed(error))) => {
                 cell.core.explain(failed::<A>(error))
             }
@@ -239,7 +243,8 @@ where
 
         cell.core.report_stopping();
 
-        // The tasks finish before the cleanup, and may still turn an orderly exit into a failure.
+        // An orderly exit waits for the tasks before the cleanup, and then for those that the cleanup
+        // has started. Any of them may still turn it into a failure.
         let Instance { actor, cx } = &mut instance;
         let stopping = async {
             if reason.is_orderly()
@@ -248,7 +253,15 @@ where
             {
                 reason = ExitReason::Failed(failure);
             }
+
             actor.stopped(&reason, cx).await;
+
+            if reason.is_orderly()
+                && let Some(tasks) = cell.core.running_tasks()
+                && let Some(failure) = Box::pin(finish(cx.cell.clone(), tasks)).await
+            {
+                reason = ExitReason::Failed(failure);
+            }
         };
         match Guarded::new(cell, stopping).await {
             Ended::Returned(()) => {}
