@@ -287,6 +287,68 @@ async fn commands_for_an_earlier_incarnation_do_not_affect_the_next() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn drain_continues_after_a_crash_and_ends_only_one_incarnation() {
+    for crash in [Msg::Fail("x"), Msg::PanicWith("x")] {
+        let mut hosted = Hosted::puppet();
+        hosted.start().await;
+        hosted.actor.try_tell(crash).unwrap();
+        hosted.actor.try_tell(Msg::Note(1)).unwrap();
+        hosted.actor.drain();
+        hosted.next().await;
+        hosted.handle.mark(AddressState::Restarting);
+        hosted.log.take();
+
+        hosted.start().await;
+        assert!(hosted.actor.try_tell(Msg::Note(2)).is_err());
+        assert_eq!(hosted.next().await, "exited 2: normal");
+        assert_eq!(
+            hosted.log.take(),
+            ["started 2", "note 1", "stopped normal", "dropped"]
+        );
+
+        hosted.handle.mark(AddressState::Restarting);
+        hosted.start().await;
+        assert_eq!(soon(hosted.actor.ask(Msg::Incarnation)).await, Ok(3));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_during_a_backoff_applies_to_the_next_incarnation() {
+    let mut hosted = Hosted::puppet();
+    hosted.start().await;
+    hosted.actor.try_tell(Msg::Fail("x")).unwrap();
+    hosted.next().await;
+    hosted.handle.mark(AddressState::Restarting);
+    hosted.actor.try_tell(Msg::Note(1)).unwrap();
+    hosted.actor.drain();
+
+    hosted.start().await;
+    assert_eq!(hosted.next().await, "exited 2: normal");
+    assert!(hosted.log.lines().contains(&"note 1".to_owned()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_is_over_once_the_cleanup_begins_or_the_address_is_stopped() {
+    let mut hosted = Hosted::with(|_, _| async {
+        Ok(Some(Puppet::that(|puppet| puppet.panic_in_stopped = true)))
+    });
+    hosted.start().await;
+    hosted.actor.drain();
+    assert_eq!(hosted.next().await, "exited 1: panicked: in stopped");
+    hosted.handle.mark(AddressState::Restarting);
+    hosted.start().await;
+    assert_eq!(soon(hosted.actor.ask(Msg::Incarnation)).await, Ok(2));
+
+    hosted.actor.try_tell(Msg::PanicWith("x")).unwrap();
+    hosted.actor.drain();
+    hosted.next().await;
+    hosted.handle.mark(AddressState::Stopped);
+    hosted.actor.drain();
+    hosted.start().await;
+    assert_eq!(soon(hosted.actor.ask(Msg::Incarnation)).await, Ok(3));
+}
+
+#[tokio::test(start_paused = true)]
 async fn unread_monitor_events_are_merged_and_counted() {
     let mut hosted = Hosted::puppet();
     let mut monitor = hosted.actor.monitor();

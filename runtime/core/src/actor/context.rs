@@ -120,6 +120,8 @@ impl<A: Actor> Context<A> {
     }
 
     /// Refuses new messages, handles those in the mailbox, then stops with [`ExitReason::Normal`].
+    ///
+    /// Unlike [`ActorRef::drain`], this request ends with the incarnation if it crashes first.
     pub fn drain(&self) {
         if scope::is_given_up() {
             return;

@@ -160,7 +160,7 @@ impl HostHandle {
     }
 
     /// Starts the next incarnation, in the same task and with the same mailbox. The mailbox accepts
-    /// messages again.
+    /// messages again, unless an [`ActorRef::drain`] is unfinished.
     pub fn start(&self) {
         self.target.start();
     }
@@ -308,7 +308,7 @@ impl<M: Send + 'static> Cell<M> {
 impl<M: Send + 'static> Hosted for Cell<M> {
     fn start(&self) {
         self.core.request_start();
-        // The drain has outlasted a renewal, whose restart has opened the mailbox.
+        // The drain has outlasted a renewal or a crash, whose restart has opened the mailbox.
         if self.core.is_draining() && !self.core.is_drain_held() {
             self.queue.close();
         }
@@ -355,7 +355,8 @@ impl<M: Send + 'static> Hosted for Cell<M> {
                 true
             }
             AddressState::Stopped => {
-                self.core.take_commands(command::RENEWED);
+                self.core
+                    .take_commands(command::RENEWED | command::OUTLASTS);
                 self.queue.close();
                 false
             }

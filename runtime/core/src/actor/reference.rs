@@ -259,7 +259,8 @@ impl<M: Send + 'static> ActorRef<M> {
 impl<M> ActorRef<M> {
     /// Stops the actor after the current message, ahead of those in the mailbox, with
     /// [`ExitReason::Normal`](crate::ExitReason::Normal). Its supervisor then does what the child's
-    /// restart policy says. This also cuts a [drain](Self::drain) short.
+    /// restart policy says. This also cuts a [drain](Self::drain) short. Otherwise it applies only to
+    /// the current incarnation, and has no effect while a restart is pending.
     ///
     /// # Examples
     ///
@@ -288,6 +289,9 @@ impl<M> ActorRef<M> {
     /// If other nodes can call the actor, its mailbox stays open until the messages that they have
     /// already sent are in it.
     ///
+    /// If a supervised actor crashes before it has finished, or is between two incarnations, the next
+    /// incarnation continues the drain. A restart opens the mailbox until that incarnation starts.
+    ///
     /// # Examples
     ///
     /// ```
@@ -305,7 +309,12 @@ impl<M> ActorRef<M> {
     /// ```
     #[doc(alias = "stop_gracefully", alias = "PoisonPill")]
     pub fn drain(&self) {
-        self.cell.drain(0);
+        // A stopped actor has nothing to drain, and an explicit restart must not end at once.
+        let outlasts = match self.state() {
+            AddressState::Running | AddressState::Restarting => command::OUTLASTS,
+            AddressState::Stopped | AddressState::Gone => 0,
+        };
+        self.cell.drain(outlasts);
         self.cell.queue.signal().wake();
     }
 

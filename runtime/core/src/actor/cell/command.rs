@@ -19,6 +19,9 @@ pub(crate) const SHUTDOWN: u32 = 1 << 2;
 pub(crate) const DRAIN: u32 = 1 << 3;
 /// A flag for `STOP`: it does not wait for a drain.
 pub(crate) const OVERTAKES: u32 = 1 << 22;
+/// A flag for `DRAIN`: it was requested of the address and has not been completed, so it outlasts a
+/// crash.
+pub(crate) const OUTLASTS: u32 = 1 << 23;
 /// End at the next await point.
 pub(crate) const KILL: u32 = 1 << 4;
 /// Discard the queued messages as `Stopped`, between incarnations.
@@ -72,7 +75,7 @@ const ATTENDS: u32 = 1 << 12;
 
 /// The commands that apply to one incarnation and end with it.
 pub(super) const OF_AN_INCARNATION: u32 =
-    STOP | OVERTAKES | SHUTDOWN | DRAIN | HELD | KILL | FAIL | RENEW | DEFERRED;
+    STOP | OVERTAKES | SHUTDOWN | DRAIN | OUTLASTS | HELD | KILL | FAIL | RENEW | DEFERRED;
 
 impl Core {
     /// Returns the pending requests.
@@ -122,14 +125,18 @@ impl Core {
 
     /// Requests a start, and clears the requests that were meant for the previous incarnation.
     pub(crate) fn request_start(&self) {
-        // A stop or a drain that came too late for a renewed incarnation applies to the next one.
-        let is_renewal = self.commands() & (RENEWED | SHUTDOWN | KILL) == RENEWED;
-        self.take_commands(if is_renewal {
-            OF_AN_INCARNATION & !(STOP | OVERTAKES | DRAIN | HELD)
-        } else {
-            OF_AN_INCARNATION | RENEWED
-        });
-        self.send_command(START);
+        // A single update, so that a concurrent drain is either kept or cleared as a whole.
+        let start = |commands| Some(of_next_incarnation(commands) | START);
+        let _ = self
+            .commands
+            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, start);
+    }
+
+    /// Keeps a pending drain from the next incarnation, unless this one has ended for a renewal.
+    pub(super) fn complete_drain(&self) {
+        if self.commands() & (OUTLASTS | RENEWED) == OUTLASTS {
+            self.take_commands(OUTLASTS);
+        }
     }
 
     /// Returns whether the run loop is about to read `commands`, so that a command needs no
@@ -150,4 +157,19 @@ impl Core {
     pub(crate) fn take_commands(&self, commands: u32) -> u32 {
         self.commands.fetch_and(!commands, Ordering::SeqCst) & commands
     }
+}
+
+/// Returns the commands that remain at a start.
+fn of_next_incarnation(commands: u32) -> u32 {
+    const STOPS: u32 = STOP | OVERTAKES | DRAIN | OUTLASTS | HELD;
+
+    let kept = if commands & (RENEWED | SHUTDOWN | KILL) == RENEWED {
+        // A stop or a drain that came too late for a renewed incarnation applies to the next one.
+        STOPS | RENEWED
+    } else if commands & (OUTLASTS | SHUTDOWN) == OUTLASTS {
+        STOPS
+    } else {
+        0
+    };
+    commands & (kept | !(OF_AN_INCARNATION | RENEWED))
 }

@@ -241,6 +241,7 @@ where
             }
         };
 
+        let has_finished_work = reason.is_orderly();
         cell.core.report_stopping();
 
         // An orderly exit waits for the tasks before the cleanup, and then for those that the cleanup
@@ -267,6 +268,11 @@ where
             Ended::Returned(()) => {}
             Ended::Killed => reason = ExitReason::Killed,
             Ended::Panicked(panic) => reason = ExitReason::Panicked(panic),
+        }
+
+        // A cleanup that fails does not repeat the drain, or the restarts would never end.
+        if has_finished_work {
+            cell.core.complete_drain();
         }
         exited(instance.cx, slot, reason)
     }
