@@ -505,3 +505,15 @@ async fn next_incarnation_does_not_inherit_the_crashed_messages_deadline() {
     actor.try_tell_with(crash, context).unwrap();
     assert!(read(&actor, |_| MessageContext::inherited().is_none()).await);
 }
+
+#[tokio::test(start_paused = true)]
+async fn fault_injection_still_tells_requests_from_other_messages() {
+    let (actor, handle) = runner(HostSpec::new("/runner"), events().0);
+    handle.inject(true);
+    assert!(read(&actor, |cx| Travelling::take(cx).is_request).await);
+
+    let (told, is_request) = tokio::sync::oneshot::channel();
+    let report: Run = Box::new(|cx| told.send(Travelling::take(cx).is_request).unwrap());
+    actor.try_tell(report).unwrap();
+    assert_eq!(soon(is_request).await, Ok(false));
+}

@@ -24,16 +24,14 @@ pub(super) async fn handle<A: Actor, W: Watch>(
 ) -> Result<(), Interrupted<A::Error>> {
     let cell = serving.cell;
     let Instance { actor, cx } = instance;
-    // Clear the previous message's context, because `admit` runs only if this one has a context.
+    // The caller settles `cx.message` even if no handler runs.
     cx.message = None;
     serving.inherited = None;
 
     let Some(mut envelope) = serving.consumer.pop() else {
         return Ok(());
     };
-    if envelope.header.get().is_some()
-        && let Err(reason) = admit(cell, cx, &mut serving.inherited, &mut envelope.header)
-    {
+    if let Err(reason) = admit(cell, cx, &mut serving.inherited, &mut envelope.header) {
         cell.discard(envelope, reason);
         return Ok(());
     }
