@@ -517,3 +517,30 @@ async fn fault_injection_still_tells_requests_from_other_messages() {
     actor.try_tell(report).unwrap();
     assert_eq!(soon(is_request).await, Ok(false));
 }
+
+#[tokio::test]
+async fn abandoned_handler_cannot_fail_the_next_incarnation() {
+    let budget = HandlerBudget::give_up(Duration::from_millis(20));
+    let spec = HostSpec::new("/runner")
+        .budget(budget, Location::caller())
+        .dispatcher(Dispatcher::OwnThread);
+    let (observer, mut lives) = events();
+    let (actor, handle) = runner(spec, observer);
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let (done, is_done) = tokio::sync::oneshot::channel();
+    let hang: Run = Box::new(move |cx| {
+        let _ = released.recv();
+        cx.failure_handle().fail(Failure::msg("too late"));
+        done.send(()).unwrap();
+    });
+    actor.try_tell(hang).unwrap();
+    while !matches!(soon(lives.recv()).await, Some(Life::Exited { .. })) {}
+    handle.mark(AddressState::Restarting);
+    handle.start();
+    assert_eq!(life(&soon(lives.recv()).await.unwrap()), "started 2");
+
+    drop(release);
+    soon(is_done).await.unwrap();
+    actor.stop();
+    assert_eq!(life(&soon(lives.recv()).await.unwrap()), "exited 2: normal");
+}

@@ -12,6 +12,7 @@ use crate::{
         context::{Context, Init},
     },
     failure::Failure,
+    message::scope,
 };
 
 /// A handle that fails one incarnation of an actor after its current message. Queued messages wait
@@ -33,10 +34,15 @@ impl<A: Actor> Context<A> {
 
     /// Returns a handle that fails this incarnation from outside its handlers.
     pub fn failure_handle(&self) -> FailureHandle<A::Msg> {
-        FailureHandle {
-            cell: Arc::downgrade(&self.cell),
-            incarnation: self.incarnation(),
-        }
+        // The address of an abandoned handler belongs to a later incarnation. The number is read
+        // first, because the watchdog may abandon the handler at any time.
+        let incarnation = self.incarnation();
+        let cell = if scope::is_given_up() {
+            Weak::new()
+        } else {
+            Arc::downgrade(&self.cell)
+        };
+        FailureHandle { cell, incarnation }
     }
 }
 

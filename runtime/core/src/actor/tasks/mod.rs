@@ -169,7 +169,9 @@ impl<A: Actor> Context<A> {
     /// Sets the maximum number of concurrent tasks of this actor, at least 1. The default is 64.
     /// Running tasks continue.
     pub fn set_tasks_max(&mut self, tasks_max: usize) {
-        self.cell.core.tasks().set_max(tasks_max.max(1));
+        if !scope::is_given_up() {
+            self.cell.core.tasks().set_max(tasks_max.max(1));
+        }
     }
 
     /// Waits until the task limit allows another task, and takes its slot.
