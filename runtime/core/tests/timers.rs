@@ -88,7 +88,7 @@ fn clock(system: &System) -> (ActorRef<Msg>, Told) {
         told,
         timer: None,
     };
-    // The smallest capacity is enough, because timer messages do not use it.
+    // The smallest capacity is enough, because a timer's message is queued even in a full mailbox.
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
     let clock = system.spawn_with(options, clock).expect("no name to clash");
     (clock, Told(receiver))
@@ -268,6 +268,18 @@ async fn receive_timeout_is_void_if_a_message_was_queued_before_it() {
     tokio::time::sleep(3 * SECOND).await;
     clock.tell(Msg::Tick("message")).await.unwrap();
     assert_eq!(told.within(10 * SECOND).await, "message@3.0");
+}
+
+#[tokio::test(start_paused = true)]
+async fn idle_timeout_is_void_if_a_message_was_queued_before_it() {
+    let (clock, mut told) = clock(&System::new("test"));
+    let timeout = set(|cx| cx.idle_timeout(3 * SECOND, || Msg::Tick("idle")));
+    clock.tell(timeout).await.unwrap();
+
+    // This future runs before the timer, and the timer before the actor.
+    tokio::time::sleep(3 * SECOND).await;
+    clock.tell(Msg::Tick("message")).await.unwrap();
+    assert_eq!(told.within(4 * SECOND).await, "message@3.0 idle@6.0");
 }
 
 #[tokio::test(start_paused = true)]

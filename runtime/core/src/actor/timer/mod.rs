@@ -193,6 +193,7 @@ impl<A: Actor> Context<A> {
         self.cell.core.watch_idleness();
         let plan = Plan::Idle {
             after: capped(after),
+            handled: 0,
             make: Some(Box::new(message)),
         };
         self.set(later(after), plan)

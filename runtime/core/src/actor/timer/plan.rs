@@ -19,6 +19,8 @@ pub(super) enum Plan<M> {
     },
     Idle {
         after: Duration,
+        /// The actor's count of handled messages when the last message was sent.
+        handled: u64,
         make: Option<Make<M>>,
     },
     Receive {
@@ -78,9 +80,19 @@ impl<M> Pending<M> {
         matches!(self.plan, Plan::Receive { handled, .. } if handled_now != handled)
     }
 
+    /// Returns whether this is a timeout whose queued message comes after another one. That message
+    /// was queued, but not yet handled, when the timeout was sent.
+    pub(super) fn is_message_void(&self, handled_now: u64) -> bool {
+        match self.plan {
+            Plan::Idle { handled, .. } | Plan::Receive { handled, .. } => handled_now != handled,
+            Plan::Once(_) | Plan::Every { .. } => false,
+        }
+    }
+
     /// Decides what to do at a check of the timer. `actor` is its owner.
     pub(super) fn on_check(&mut self, actor: &Core, now: Instant) -> Next<M> {
-        if self.is_overtaken(actor.handled()) {
+        let handled_now = actor.handled();
+        if self.is_overtaken(handled_now) {
             return Next::End;
         }
 
@@ -114,9 +126,16 @@ impl<M> Pending<M> {
             // Handlers do not reset the two timeouts below. Each check instead computes the real
             // due time from `idle_since`, which is `None` while the actor is busy. A busy actor
             // cannot have been idle for `after` any sooner than `now + after`.
-            &mut Plan::Idle { after, .. } => match actor.idle_since() {
+            &mut Plan::Idle {
+                after,
+                ref mut handled,
+                ..
+            } => match actor.idle_since() {
                 _ if self.is_queued => self.wait_until(now + after, now),
-                Some(since) if now >= since + after => self.send(Some(now + after.max(STEP))),
+                Some(since) if now >= since + after => {
+                    *handled = handled_now;
+                    self.send(Some(now + after.max(STEP)))
+                }
                 since => self.wait_until(since.unwrap_or(now) + after, now),
             },
             &mut Plan::Receive { after, .. } => match actor.idle_since() {

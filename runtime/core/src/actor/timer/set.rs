@@ -278,17 +278,16 @@ impl<M: Send + 'static> Reservation for Tick<M> {
     /// voids the message or reports that it is too late.
     fn is_void(&self, handled: u64) -> bool {
         let mut state = self.set.state.locked();
-        match state.schedule.get_mut(self.key) {
-            None => true,
-            Some(timer) if timer.repeats() => false,
-            Some(timer) => {
-                // Another message may have been queued, but not yet handled, when this one was sent.
-                let is_overtaken = timer.is_overtaken(handled);
-                // The message has left the timer, so this drops no value of the user.
-                state.schedule.remove(self.key);
-                is_overtaken
-            }
+        let Some(timer) = state.schedule.get_mut(self.key) else {
+            return true;
+        };
+
+        let is_void = timer.is_message_void(handled);
+        if !timer.repeats() {
+            // The message has left the timer, so this drops no value of the user.
+            state.schedule.remove(self.key);
         }
+        is_void
     }
 
     fn is_of_timer(&self) -> bool {
