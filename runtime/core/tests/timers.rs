@@ -283,6 +283,41 @@ async fn idle_timeout_is_void_if_a_message_was_queued_before_it() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn receive_timeout_is_inactive_after_another_message() {
+    let (clock, mut told) = clock(&System::new("test"));
+    let (hand, handle) = tokio::sync::oneshot::channel();
+    let timeout = move |cx: &mut Context<Clock>| {
+        let timer = cx.receive_timeout(60 * SECOND, Msg::Tick("timeout"));
+        hand.send(timer).expect("the test waits");
+        None
+    };
+    clock.tell(Msg::Set(Box::new(timeout))).await.unwrap();
+    let timer = handle.await.unwrap();
+    assert!(timer.is_active());
+
+    clock.tell(Msg::Tick("message")).await.unwrap();
+    assert_eq!(told.within(SECOND).await, "message@0.0");
+    assert!(!timer.is_active());
+}
+
+#[tokio::test(start_paused = true)]
+async fn receive_timeouts_of_a_busy_actor_do_not_accumulate() {
+    let (clock, mut told) = clock(&System::new("test"));
+    let messages = std::sync::Arc::new(());
+    for _ in 0..100 {
+        let counted = messages.clone();
+        let message = Msg::Set(Box::new(move |_| {
+            drop(counted);
+            None
+        }));
+        let timeout = set(|cx| cx.receive_timeout(3600 * SECOND, message));
+        clock.tell(timeout).await.unwrap();
+    }
+    told.within(SECOND).await;
+    assert_eq!(std::sync::Arc::strong_count(&messages) - 1, 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn zero_timeouts_do_not_starve_other_work() {
     let system = System::new("test");
     let (clock, mut told) = clock(&system);

@@ -201,7 +201,7 @@ impl<A: Actor> Context<A> {
 
     /// Sends a message to this actor unless another one arrives first, like `receive ... after` in
     /// Erlang or the timeout that a `gen_server` returns. The time counts from the end of this
-    /// handler. After another message, the timer still counts as active until it is due or cancelled.
+    /// handler.
     pub fn receive_timeout(&mut self, after: Duration, message: A::Msg) -> Timer {
         self.cell.core.watch_idleness();
         let plan = Plan::Receive {

@@ -2,8 +2,10 @@
 //!
 //! # Rules
 //!
-//! * A timer is active exactly while it is in the schedule. One that does not repeat stays there
-//!   until its message leaves the mailbox.
+//! * A timer is active while it is in the schedule. One that does not repeat stays there until its
+//!   message leaves the mailbox.
+//! * A receive timeout is inactive once a message has overtaken it. The run loop does not know of
+//!   it, so it leaves the schedule only when it is due or the next one is set.
 //! * The set's alarm is never later than its first check. It may be earlier: a cancellation leaves
 //!   it alone, and an alarm that finds nothing due is set again. Replacing a timeout with a later
 //!   one therefore touches nothing that actors share.
@@ -50,7 +52,16 @@ pub(super) struct TimerSet<M: 'static> {
 struct State<M> {
     schedule: Schedule<Pending<M>>,
     alarm: Option<Alarm>,
+    last_receive_timeout: Option<Key>,
     has_ended: bool,
+}
+
+impl<M> State<M> {
+    /// Returns whether a timer is active. `handled` is its actor's count of handled messages.
+    fn is_active(&mut self, key: Key, handled: u64) -> bool {
+        let timer = self.schedule.get_mut(key);
+        timer.is_some_and(|timer| !timer.is_overtaken(handled))
+    }
 }
 
 impl<M: Send + 'static> TimerSet<M> {
@@ -64,6 +75,7 @@ impl<M: Send + 'static> TimerSet<M> {
                 state: Mutex::new(State {
                     schedule: Schedule::new(),
                     alarm: None,
+                    last_receive_timeout: None,
                     has_ended: false,
                 }),
             })
@@ -80,9 +92,22 @@ impl<M: Send + 'static> TimerSet<M> {
             self.drop_contained(plan);
             return None;
         }
+        let receives_after = match plan {
+            Plan::Receive { handled, .. } => Some(handled),
+            _ => None,
+        };
         let key = state.schedule.insert(Pending::new(plan, due));
         state.schedule.check_at(key, due);
         self.ring_by(&mut state, due);
+
+        // An actor may set a receive timeout in each handler, and those must not accumulate.
+        if let Some(handled) = receives_after
+            && let Some(previous) = state.last_receive_timeout.replace(key)
+            && !state.is_active(previous, handled)
+        {
+            drop(state);
+            self.cancel(previous);
+        }
         Some(key)
     }
 
@@ -259,7 +284,8 @@ impl<M: Send + 'static> Cancel for TimerSet<M> {
     }
 
     fn is_active(&self, key: Key) -> bool {
-        self.state.locked().schedule.contains(key)
+        let handled = self.owner.upgrade().map(|cell| cell.core.handled());
+        handled.is_some_and(|handled| self.state.locked().is_active(key, handled))
     }
 }
 
