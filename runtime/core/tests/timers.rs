@@ -575,3 +575,38 @@ async fn handler_that_sets_a_timer_and_blocks_delays_no_other_timer() {
     drop(release);
     assert!(tick.unwrap().unwrap().starts_with("tick@"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn blocking_handler_delays_no_timer_among_many_that_are_due() {
+    let system = System::new("test");
+    let (blocker, _) = clock(&system);
+    let (other, _) = clock(&system);
+    let due = Instant::now() + SECOND / 4;
+
+    // The timer of `other` comes after all timers of `blocker`, but within the same wake-up.
+    let (fire, fired) = std::sync::mpsc::channel();
+    let report = Msg::Set(Box::new(move |_| {
+        let _ = fire.send(()); // the test may have ended
+        None
+    }));
+    let last = set(move |cx| cx.send_at(due + Duration::from_nanos(1), report));
+    other.tell(last).await.unwrap();
+
+    let (release, released) = std::sync::mpsc::channel::<()>();
+    let block = Msg::Set(Box::new(move |_| {
+        let _ = released.recv();
+        None
+    }));
+    let many = set(move |cx| {
+        let first = cx.send_at(due, block);
+        for _ in 0..1000 {
+            cx.send_at(due, Msg::Tick("tick"));
+        }
+        first
+    });
+    blocker.tell(many).await.unwrap();
+
+    let has_fired = fired.recv_timeout(20 * SECOND);
+    drop(release);
+    assert_eq!(has_fired, Ok(()));
+}

@@ -11,13 +11,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::future::poll_fn;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use tokio::runtime::{Handle, Id};
-use tokio::task::coop::consume_budget;
+use tokio::task::coop::{consume_budget, has_budget_remaining};
 use tokio::time::{Instant, Sleep, sleep};
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
@@ -125,7 +125,7 @@ impl AlarmQueue {
         if !was_driven {
             let driver = Driver(Some(self.clone()));
             // The caller creates the sleep, so that it is the one to panic if time is not enabled.
-            task::detach(driver.run(Box::pin(sleep(WAIT_MAX))));
+            task::detach(driver.run_on_any_worker(Box::pin(sleep(WAIT_MAX))));
             share_woken_task();
         }
         alarm
@@ -188,17 +188,35 @@ impl State {
 /// that blocks would hold up a driver there, and with it the timers of other actors. An empty task
 /// takes the slot instead.
 fn share_woken_task() {
-    if let Ok(runtime) = Handle::try_current()
-        && runtime.metrics().num_workers() > 1
-    {
+    if has_other_workers() {
         task::detach(async {});
     }
+}
+
+fn has_other_workers() -> bool {
+    Handle::try_current().is_ok_and(|runtime| runtime.metrics().num_workers() > 1)
 }
 
 /// The task that rings the alarms of a queue. It holds the queue until that is empty.
 struct Driver(Option<Arc<AlarmQueue>>);
 
 impl Driver {
+    /// Runs the driver so that any worker can resume it after it has exhausted its budget.
+    ///
+    /// Tokio defers that wake-up until the same worker is free, which a handler that blocks would
+    /// prevent. A task that wakes itself goes into the worker's queue, from which others steal.
+    async fn run_on_any_worker(self, sleep: Pin<Box<Sleep>>) {
+        let mut running = pin!(self.run(sleep));
+        poll_fn(|cx| {
+            let polled = running.as_mut().poll(cx);
+            if polled.is_pending() && !has_budget_remaining() && has_other_workers() {
+                cx.waker().wake_by_ref();
+            }
+            polled
+        })
+        .await;
+    }
+
     async fn run(mut self, mut sleep: Pin<Box<Sleep>>) {
         while let Some(queue) = &self.0
             && poll_fn(|cx| queue.poll_first(sleep.as_mut(), cx)).await
