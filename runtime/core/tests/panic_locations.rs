@@ -2,7 +2,7 @@
 
 use std::{env, thread};
 
-use treewarden_runtime::ExitReason;
+use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 use treewarden_test_support::{in_own_process, this_test};
 
 use crate::common::{Msg, Puppet, soon, system};
@@ -23,6 +23,29 @@ async fn panic_location_is_recorded_when_enabled() {
     };
     assert_eq!(panic.message(), "here");
     assert!(panic.location().unwrap().contains("common/mod.rs:"));
+}
+
+#[tokio::test]
+async fn panic_of_blocking_work_has_its_location() {
+    struct Blocker;
+    impl Actor for Blocker {
+        type Msg = ();
+        type Error = Failure;
+
+        async fn handle(&mut self, (): (), cx: &mut Context<Self>) -> Result<(), Failure> {
+            cx.pipe_blocking(|| panic!("here"), |()| ()).await;
+            Ok(())
+        }
+    }
+
+    if !in_own_process() {
+        return;
+    }
+    treewarden_runtime::record_panic_locations();
+    let actor = system().spawn(Blocker);
+    actor.try_tell(()).unwrap();
+    let exit = soon(actor.closed()).await.to_string();
+    assert!(exit.contains("panic_locations.rs:"), "{exit}");
 }
 
 #[tokio::test]

@@ -145,7 +145,8 @@ impl<A: Actor> Context<A> {
         let waiter = place.tasks().next_waiter(self.cell.address());
         let blocking = move || {
             let _taken = taken;
-            scope::in_task(waiter, scope::Probe::No, work)
+            // Only this thread knows the location of a panic.
+            contain(|| scope::in_task(waiter, scope::Probe::No, work))
         };
         let is_detached = self.cell.core.may_be_abandoned() && !env::is_simulated();
         let work = async move {
@@ -156,7 +157,7 @@ impl<A: Actor> Context<A> {
             }
         };
         self.start(place, work, |output| {
-            output.map(|output| Some(message(output)))
+            output?.map(|output| Some(message(output)))
         });
     }
 
@@ -330,12 +331,11 @@ async fn on_detached_thread<T: Send + 'static>(work: Box<dyn FnOnce() -> T + Sen
     let spawned = env::thread::spawn("pipe-blocking", move || {
         let _runtime = runtime.enter();
         // The send fails if the incarnation has ended, and then the result is not needed.
-        let _ = sender.send(catch_unwind(AssertUnwindSafe(work)));
+        let _ = sender.send(work());
     });
     // Like `spawn_blocking`, which panics if it has no thread.
     spawned.expect("failed to start a thread for blocking work");
-    let result = result.await.expect("the thread sends a result");
-    result.unwrap_or_else(|payload| resume_unwind(payload))
+    result.await.expect("the thread sends a result")
 }
 
 /// Work on the blocking pool. Dropping this cancels the work if it has not started.
