@@ -8,7 +8,7 @@ use tokio::sync::Notify;
 use tokio::task::{block_in_place, spawn_blocking};
 use treewarden_runtime::{
     Actor, ActorRef, AskError, BlockingAskError, BlockingTellError, Context, DeadLetterReason,
-    Failure, Mailbox, Reply, Router, Routing, SpawnOptions, System, TellError,
+    Failure, Mailbox, MessageContext, Reply, Router, Routing, SpawnOptions, System, TellError,
 };
 
 use crate::common::{Msg, Puppet};
@@ -170,4 +170,21 @@ fn empty_or_full_router_returns_the_message() {
     router.blocking_tell(Msg::Add(1), SHORT).unwrap();
     let told = router.blocking_tell(Msg::Add(2), SHORT);
     assert!(matches!(told, Err(BlockingTellError::Timeout(Msg::Add(2)))));
+}
+
+#[test]
+fn blocking_ask_gives_up_at_an_earlier_deadline() {
+    for is_in_context in [true, false] {
+        let (_runtime, actor) = idle_runtime();
+        let began = tokio::time::Instant::now();
+        let ask = actor.ask(Msg::Total);
+        let ask = if is_in_context {
+            ask.context(MessageContext::new().with_deadline(began + SHORT))
+        } else {
+            ask.deadline(began + SHORT)
+        };
+        let answer = ask.blocking(LONG);
+        assert_eq!(answer, Err(BlockingAskError::Failed(AskError::Timeout)));
+        assert!(began.elapsed() < LONG);
+    }
 }

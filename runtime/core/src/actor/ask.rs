@@ -158,6 +158,20 @@ where
         self
     }
 
+    /// Shortens `timeout` to the deadline that this unsent ask has, or will get from its context.
+    pub(crate) fn limit(&self, timeout: Duration) -> Duration {
+        let more = self.more.as_ref();
+        let own = more.and_then(|more| more.deadline);
+        let given = more.and_then(|more| more.context.clone());
+        let of_context = given
+            .or_else(scope::inherited)
+            .and_then(|context| context.deadline());
+        match own.into_iter().chain(of_context).min() {
+            Some(deadline) => timeout.min(deadline.saturating_duration_since(Instant::now())),
+            None => timeout,
+        }
+    }
+
     /// Sends the request or polls its answer. `pending` gives the result while there is no answer.
     #[inline(always)]
     pub(crate) fn poll_with(

@@ -114,7 +114,8 @@ impl<M: Send + 'static> Tell<'_, M> {
 
 impl<M: Send + 'static, T: Send + 'static, F: FnOnce(Reply<T>) -> M> Ask<'_, M, T, F> {
     /// Completes the ask from synchronous code, in place of `.timeout(timeout).await`. With a
-    /// generated client, write `counter.total().blocking(timeout)`.
+    /// generated client, write `counter.total().blocking(timeout)`. An earlier deadline of the ask or
+    /// of its context still applies.
     ///
     /// # Errors
     ///
@@ -124,6 +125,7 @@ impl<M: Send + 'static, T: Send + 'static, F: FnOnce(Reply<T>) -> M> Ask<'_, M, 
             return Err(BlockingAskError::InAsyncContext);
         }
 
+        let timeout = self.limit(timeout);
         let mut ask = self.timeout(timeout);
         let answer = block_on(&mut |cx| ask.poll_with(cx, |_, _| Poll::Pending), timeout);
         answer
