@@ -38,6 +38,26 @@ async fn a_name_finds_its_actor_until_the_actor_is_gone() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn name_is_free_as_soon_as_a_caller_learns_that_its_actor_is_gone() {
+    let system = system();
+    let actor = system.spawn_named("puppet", Puppet::default()).unwrap();
+
+    // The function of a reply runs as early as an asker on another thread can.
+    let (respawned, successor) = tokio::sync::oneshot::channel();
+    let of_caller = system.clone();
+    let reply = Reply::from_fn(move |_| {
+        let successor = of_caller.spawn_named("puppet", Puppet::default());
+        respawned.send(successor).unwrap();
+    });
+    actor.try_tell(Msg::Total(reply)).unwrap();
+    actor.stop();
+
+    let successor = soon(successor).await.unwrap().unwrap();
+    soon(actor.closed()).await;
+    assert_eq!(system.registry().lookup("puppet"), Ok(successor));
+}
+
+#[tokio::test(start_paused = true)]
 async fn two_systems_know_nothing_of_each_other() {
     let one = System::new("one");
     let other = System::new("other");

@@ -2,7 +2,6 @@
 
 use std::{
     any::{Any, type_name},
-    collections::hash_map::Entry,
     fmt,
     sync::Arc,
 };
@@ -30,6 +29,13 @@ struct Named {
     id: ActorId,
     reference: Box<dyn Any + Send + Sync>,
     message_type: &'static str,
+    /// Returns whether the address of `reference` is gone.
+    is_gone: fn(&dyn Any) -> bool,
+}
+
+fn is_gone<M: 'static>(reference: &dyn Any) -> bool {
+    let reference = reference.downcast_ref::<ActorRef<M>>();
+    reference.is_some_and(ActorRef::is_gone)
 }
 
 impl Registry {
@@ -46,15 +52,25 @@ impl Registry {
         target: &ActorRef<M>,
     ) -> Result<(), NameTaken> {
         let name = name.into();
-        match self.names.write(&name).entry(name.clone()) {
-            Entry::Occupied(entry) if entry.get().id == target.id() => return Ok(()),
-            Entry::Occupied(_) => return Err(NameTaken { name }),
-            Entry::Vacant(entry) => drop(entry.insert(Named {
-                id: target.id(),
-                reference: Box::new(target.clone()),
-                message_type: type_name::<M>(),
-            })),
+        let mut names = self.names.write(&name);
+        match names.get(&name) {
+            Some(holder) if holder.id == target.id() => return Ok(()),
+            // Senders learn that an address is gone before it has removed its names.
+            Some(holder) if !(holder.is_gone)(&*holder.reference) => {
+                return Err(NameTaken { name });
+            }
+            _ => {}
         }
+
+        let named = Named {
+            id: target.id(),
+            reference: Box::new(target.clone()),
+            message_type: type_name::<M>(),
+            is_gone: is_gone::<M>,
+        };
+        // The previous holder may have the last reference, so it is dropped after the lock.
+        let _previous = names.insert(name.clone(), named);
+        drop(names);
         self.names_of.add(target.id(), name);
         target.cell.core.set_registered();
         // The address may have ended before it was marked as registered, and then skipped the
