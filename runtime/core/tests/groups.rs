@@ -257,3 +257,16 @@ async fn exited_subscribers_are_pruned_without_a_publish() {
     }
     assert!(news.subscribers() < 20, "{}", news.subscribers());
 }
+
+#[tokio::test]
+async fn empty_group_with_a_subscriber_takes_members_of_any_type() {
+    let scene = Scene::new();
+    let groups = scene.system.groups();
+    let _feed = groups.subscribe("workers");
+    let listener = scene.listener("a");
+    groups.join("workers", &listener).unwrap();
+    groups.leave("workers", &listener);
+
+    assert_eq!(groups.members::<u64>("workers"), Ok(Vec::new()));
+    assert_eq!(groups.join("workers", &scene.system.spawn(Other)), Ok(true));
+}

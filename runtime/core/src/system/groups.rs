@@ -56,7 +56,7 @@ pub struct Groups {
 
 #[derive(Default)]
 struct Group {
-    /// The message type of the first member, or `None` while the group has only had subscribers.
+    /// The message type of the members, or `None` while the group has only subscribers.
     message_type: Option<&'static str>,
     members: InsertionMap<ActorId, Member>,
     /// Created for the first subscriber.
@@ -201,6 +201,9 @@ impl Groups {
         let removed = group.members.remove(id);
         if let Some(member) = &removed {
             group.tell(&name.into(), id, member.path.clone(), GroupChange::Left);
+        }
+        if group.members.len() == 0 {
+            group.message_type = None;
         }
         if group.is_of_no_interest() {
             groups.remove(name);
