@@ -134,8 +134,8 @@ impl<A: Actor> Context<A> {
     ///
     /// Each monitor reserves one mailbox slot beyond the capacity, so its message neither waits nor
     /// gets lost. Events that arrive while the previous one is still queued are merged (see
-    /// [`MonitorEvent`]). A monitor ends with the incarnation that created it. `message` must not
-    /// block; if it panics, the monitor ends.
+    /// [`MonitorEvent`]). A monitor ends with the incarnation that created it, or when a drain closes
+    /// the mailbox. `message` must not block; if it panics, the monitor ends.
     ///
     /// The subject can also be a reference or a client of a remote actor. The events of a
     /// remote actor include the loss of its node, and can overtake its last messages.

@@ -284,7 +284,8 @@ impl<M> ActorRef<M> {
     }
 
     /// Refuses new messages from now on, lets the actor handle those in the mailbox, then stops it
-    /// like [`stop`](Self::stop).
+    /// like [`stop`](Self::stop). The messages of its timers and monitors are refused too, and become
+    /// dead letters.
     ///
     /// If other nodes can call the actor, its mailbox stays open until the messages that they have
     /// already sent are in it.
