@@ -14,6 +14,10 @@ pub const TARGET_BYTES_MAX: usize = 255;
 pub struct LinkConfig {
     /// The largest encoded message or reply that this node accepts, in bytes. The default is 64
     /// MiB.
+    ///
+    /// A message must fit the limits of both nodes, and its sender learns the receiver's limit when
+    /// the first link opens. A tell that was accepted before that, and is too large for the link,
+    /// is logged and counted as [`MessagesUnsent`](crate::LinkCount::MessagesUnsent).
     pub message_bytes_max: usize,
     /// How much one other node may have in flight to one mailbox of this node. The default is 4096
     /// messages and 1 MiB.

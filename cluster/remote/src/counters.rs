@@ -36,8 +36,8 @@ pub enum LinkCount {
     /// Links that were closed because a frame was incomplete after the
     /// [`frame_timeout`](super::LinkConfig::frame_timeout).
     FramesTooSlow,
-    /// Queued messages that had not been written when their link was lost or failed to connect, or
-    /// that the peer had not read when it shut down.
+    /// Queued messages that had not been written when their link was lost or failed to connect,
+    /// that exceeded the size limit of a new peer, or that the peer had not read when it shut down.
     MessagesUnsent,
     /// Messages that the peer did not accept.
     MessagesNacked,

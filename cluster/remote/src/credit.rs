@@ -67,6 +67,12 @@ impl SendCredit {
         self.bytes = self.bytes.saturating_sub(bytes as i64);
     }
 
+    /// Undoes [`spend`](Self::spend) for a message that was withdrawn before it was written.
+    pub(crate) fn refund(&mut self, bytes: usize) {
+        self.messages += 1;
+        self.bytes += bytes as i64;
+    }
+
     /// Returns a lower bound of the messages that the receiver has passed on.
     pub(crate) fn returned(&self) -> u64 {
         self.returned.unwrap_or(0)

@@ -155,7 +155,8 @@ pub enum RemoteAskError {
         /// The encoder's error message.
         error: String,
     },
-    /// The request was handled, but its reply exceeds the size limit of this node.
+    /// The request was handled, but its reply exceeds the size limit of this node, or the other
+    /// node has too many replies queued for this one.
     #[error("the request was handled, but its reply of {bytes} bytes exceeds the link's limit")]
     AnswerTooLarge {
         /// The size of the reply in bytes.
@@ -341,8 +342,6 @@ pub(crate) enum LinkError {
     Frame(FrameError),
     /// The peer violated the protocol, for example with an unexpected frame or a credit overrun.
     Rules(&'static str),
-    /// A queued message exceeds the peer's size limit.
-    QueuedTooLong,
     /// The peer closed the link gracefully.
     Goodbye,
     /// The link was replaced by a newer link, or by a newer boot of this node.
@@ -362,7 +361,6 @@ impl fmt::Display for LinkError {
             Self::WasRefused(why) => write!(f, "refused by the peer: {why}"),
             Self::Frame(error) => error.fmt(f),
             Self::Rules(rule) => write!(f, "the peer violated the protocol: {rule}"),
-            Self::QueuedTooLong => f.write_str("a queued message exceeds the peer's size limit"),
             Self::Goodbye => f.write_str("closed by the peer"),
             Self::Replaced => f.write_str("replaced by a newer link or boot"),
         }

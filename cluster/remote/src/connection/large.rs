@@ -50,6 +50,14 @@ impl LargeOut {
         self.bytes
     }
 
+    /// Returns the channel and the unwritten bytes of each message.
+    pub(crate) fn messages(&self) -> impl Iterator<Item = (u32, usize)> {
+        self.waiting.iter().filter_map(|(key, rest)| match key {
+            LargeKey::Message(channel) => Some((*channel, rest.len())),
+            LargeKey::Answer(_) => None,
+        })
+    }
+
     /// Appends the next fragment to `batch`. Returns whether it was the last one of a message.
     pub(crate) fn take_fragment(&mut self, batch: &mut Batch) -> bool {
         let Some((key, mut rest)) = self.waiting.pop_front() else {

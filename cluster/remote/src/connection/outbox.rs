@@ -37,6 +37,12 @@ impl Batch {
         frame::encode(&mut self.bytes, frame);
     }
 
+    /// Appends a frame that is already encoded.
+    pub(crate) fn push_encoded(&mut self, frame: &[u8]) {
+        self.run = None;
+        self.bytes.extend_from_slice(frame);
+    }
+
     /// Appends a message smaller than [`UNCOPIED_BYTES`]. Consecutive messages for one channel
     /// share a frame.
     #[inline(always)]

@@ -7,14 +7,18 @@ use super::{
     large::{LargeKey, LargeOut},
     outbox::{Batch, Outbox},
 };
-use crate::{codec::Encoded, frame::Frame};
+use crate::{
+    codec::Encoded,
+    frame::{self, Frame},
+};
 
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
     outbox: Outbox,
     large: LargeOut,
-    /// The longest message that was queued, in bytes, if it was longer than a fragment.
-    longest_message_bytes: usize,
+    /// The encoded frames that announce large payloads. They are kept outside the outbox, so that a
+    /// message can be withdrawn until the writer takes its announcement.
+    announcements: Vec<(LargeKey, Vec<u8>)>,
     /// Messages in the batch that is being written.
     messages_in_batch: u64,
     /// Messages in the batches that were written completely.
@@ -103,16 +107,22 @@ impl Queue {
         key: LargeKey,
         payload: Vec<u8>,
     ) -> bool {
-        if !self.push(begin) {
+        if self.phase != Phase::Open {
             return false;
         }
-        self.longest_message_bytes = self.longest_message_bytes.max(payload.len());
+
+        let mut announcement = Vec::new();
+        frame::encode(&mut announcement, begin);
+        self.announcements.push((key, announcement));
         self.large.push(key, payload);
+        self.has_news = true;
         true
     }
 
     /// Discards the unwritten part of a channel's large message. Returns `false` if there is none.
     pub(crate) fn cancel_large(&mut self, channel: u32) -> bool {
+        let key = LargeKey::Message(channel);
+        self.announcements.retain(|(other, _)| *other != key);
         self.large.cancel(channel)
     }
 
@@ -132,8 +142,9 @@ impl Queue {
         self.large.take_finished()
     }
 
-    pub(crate) fn longest_message_bytes(&self) -> usize {
-        self.longest_message_bytes
+    /// Returns the channel and the unwritten bytes of each large message.
+    pub(crate) fn large_messages(&self) -> impl Iterator<Item = (u32, usize)> {
+        self.large.messages()
     }
 
     /// Stops accepting frames. The queued frames are still written, followed by a `Goodbye`.
@@ -148,6 +159,7 @@ impl Queue {
     /// completely written.
     pub(crate) fn end(&mut self) -> u64 {
         self.phase = Phase::Ended;
+        self.announcements.clear();
         self.outbox.clear() + self.large.clear() + std::mem::take(&mut self.messages_in_batch)
     }
 
@@ -171,6 +183,10 @@ impl Queue {
             return None;
         }
         self.messages_in_batch = self.outbox.take(batch);
+        for (_, announcement) in self.announcements.drain(..) {
+            batch.push_encoded(&announcement);
+        }
+
         // Add only one fragment, so that frames queued in the meantime precede the next one.
         if self.large.take_fragment(batch) {
             self.messages_in_batch += 1;

@@ -18,6 +18,10 @@ pub(crate) enum Unsent {
     TooManyAsks,
     /// The message needs a new channel, and all that the link may have are in use.
     TooManyChannels,
+    /// The message was encoded before the link revealed this lower size limit.
+    TooLarge {
+        bytes_max: usize,
+    },
     /// The link was lost or failed to connect.
     Disconnected,
     NodeDown,

@@ -177,12 +177,6 @@ async fn attempt(
 ) -> Result<(), RemoteAskError> {
     let peer = &target.peer;
 
-    // The first link may have revealed a lower limit than the one for which the message was encoded.
-    let bytes_max = peer.payload_bytes_max();
-    if payload.len() > bytes_max {
-        return Err(RemoteAskError::TooLarge { bytes_max });
-    }
-
     // If the attempt fails with an error that `AskError` cannot express, the peer stores that error
     // here.
     let note: Note = Arc::new(OnceLock::new());

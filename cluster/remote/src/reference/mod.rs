@@ -332,6 +332,7 @@ fn tell_error<M>(unsent: Unsent, message: M) -> RemoteTellError<M> {
         Unsent::Full | Unsent::TooManyAsks | Unsent::TooManyChannels => {
             RemoteTellError::Full(message)
         }
+        Unsent::TooLarge { bytes_max } => RemoteTellError::TooLarge { message, bytes_max },
         Unsent::Disconnected => RemoteTellError::Disconnected(message),
         Unsent::NodeDown => RemoteTellError::NodeDown(message),
         Unsent::ShutDown => RemoteTellError::ShutDown(message),
@@ -684,6 +685,9 @@ where
                     }
                     Some(Err(RemoteTellError::ShutDown(_))) => {
                         return Err(RemoteAskError::ShutDown);
+                    }
+                    Some(Err(RemoteTellError::TooLarge { bytes_max, .. })) => {
+                        return Err(RemoteAskError::TooLarge { bytes_max });
                     }
                     // The link was lost before the request left the wait queue, so it was not sent.
                     Some(Err(_)) => return Err(RemoteAskError::NotConnected),

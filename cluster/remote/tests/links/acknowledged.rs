@@ -10,8 +10,8 @@ use std::{
 };
 
 use tokio::sync::Semaphore;
-use treewarden_remote::{DeliveryError, LinkCount, RemoteAskError};
-use treewarden_runtime::{Actor, Context, Failure, Reply};
+use treewarden_remote::{DeliveryError, LinkCount, Location, RemoteAskError};
+use treewarden_runtime::{Actor, AskError, Context, Failure, Mailbox, Reply, SpawnOptions};
 
 use super::support::*;
 
@@ -266,7 +266,7 @@ async fn delivery_above_the_limit_of_the_receiver_is_not_repeated() {
     assert_eq!(
         soon(delivery.timeout(Duration::from_secs(10))).await,
         Err(DeliveryError::NotHandled {
-            attempts: 2,
+            attempts: 1,
             reason: RemoteAskError::TooLarge { bytes_max: 8192 }
         })
     );

@@ -1,6 +1,6 @@
 //! Lanes, and messages longer than a fragment.
 
-use treewarden_remote::{Lane, LinkConfig, LinkCount, RemoteTellError};
+use treewarden_remote::{Lane, LinkConfig, LinkCount, RemoteAskError, RemoteRef, RemoteTellError};
 
 use super::support::*;
 
@@ -106,4 +106,60 @@ async fn a_long_message_to_an_unknown_name_leaves_the_link_alive() {
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
     assert_eq!(a.count(LinkCount::LinksLost), 0);
     assert_eq!(b.count(LinkCount::MessagesMisdirected), 1);
+}
+
+const LOWER_LIMIT: usize = 150_000;
+
+/// Like [`pair`], but the second node has a lower size limit. The first does not know that yet.
+async fn unequal_pair() -> (Node, Node, RemoteRef<Msg>) {
+    let world = World::default();
+    let a = Node::start(&world, "a").await;
+    let mut spec = Spec::default();
+    spec.config.message_bytes_max = LOWER_LIMIT;
+    let b = Node::start_with(&world, id("b", 1), spec).await;
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    (a, b, r)
+}
+
+#[tokio::test]
+async fn queued_message_above_the_limit_of_the_receiver_fails_alone() {
+    let (a, b, r) = unequal_pair().await;
+    b.expose("other", Recorder::default());
+    let other = a.remote(&b, "other");
+    let oversized = || "x".repeat(LOWER_LIMIT + 1);
+
+    // The link cannot open before this task yields.
+    r.try_tell(Msg::Note(1)).unwrap();
+    r.try_tell(Msg::Text(oversized())).unwrap();
+    let after = r.tell(Msg::Text("x".repeat(140_000)));
+    let asked = soon(other.ask(|reply| Msg::Echo(oversized(), reply))).await;
+
+    let bytes_max = LOWER_LIMIT;
+    assert_eq!(asked, Err(RemoteAskError::TooLarge { bytes_max }));
+    soon(after).await.unwrap();
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1, 140_000]));
+    assert_eq!(soon(other.ask(Msg::Noted)).await, Ok(vec![]));
+    assert_eq!(a.count(LinkCount::MessagesUnsent), 2);
+}
+
+#[tokio::test]
+async fn waiting_message_above_the_limit_of_the_receiver_is_returned() {
+    let (a, _b, r) = unequal_pair().await;
+    let oversized = || "x".repeat(LOWER_LIMIT + 1);
+
+    // The link cannot open before this task yields, so the channel runs out of credit.
+    let mut queued = 0;
+    while r.try_tell(Msg::Note(0)).is_ok() {
+        queued += 1;
+    }
+    let telling = r.tell(Msg::Text(oversized()));
+    let asked = soon(r.ask(|reply| Msg::Echo(oversized(), reply))).await;
+
+    let bytes_max = LOWER_LIMIT;
+    assert_eq!(asked, Err(RemoteAskError::TooLarge { bytes_max }));
+    let told = soon(telling).await;
+    assert!(matches!(told, Err(RemoteTellError::TooLarge { .. })));
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![0; queued]));
+    assert_eq!(a.count(LinkCount::LinksLost), 0);
 }

@@ -222,6 +222,7 @@ impl Peer {
                 asks_max: self.asks_max(),
             },
             Unsent::Full | Unsent::TooManyChannels => AskError::Refused.into(),
+            Unsent::TooLarge { bytes_max } => RemoteAskError::TooLarge { bytes_max },
             // The request was never sent, regardless of how the link ended.
             Unsent::Disconnected => RemoteAskError::NotConnected,
             Unsent::NodeDown => RemoteAskError::NodeDown,
@@ -321,14 +322,14 @@ impl Peer {
     }
 
     /// Records that the link is established.
-    pub(crate) fn opened(&self, message_bytes_max: usize) -> Result<(), LinkError> {
+    pub(crate) fn opened(&self, message_bytes_max: usize) {
+        let mut aftermath = Aftermath::default();
         let mut state = self.locked();
         let message_bytes_max = message_bytes_max.min(self.config.message_bytes_max);
         self.payload_bytes_max
             .store(message_bytes_max, Ordering::Relaxed);
-        if state.queue.longest_message_bytes() > message_bytes_max {
-            return Err(LinkError::QueuedTooLong);
-        }
+        state.message_bytes_max = message_bytes_max;
+        let oversized = state.withdraw_oversized(&self.config, &mut aftermath);
 
         state.read_at_shutdown = None;
         if std::mem::take(&mut state.is_broken) {
@@ -342,7 +343,16 @@ impl Peer {
         for inbox in state.monitors.values() {
             inbox.reachable();
         }
-        Ok(())
+        drop(state);
+
+        if oversized > 0 {
+            self.counters.add(LinkCount::MessagesUnsent, oversized);
+            tracing::warn!(
+                node = %self.id, messages = oversized, message_bytes_max,
+                "messages were not sent: they exceed the size limit of the other node"
+            );
+        }
+        aftermath.settle();
     }
 
     /// Serves waiting senders after the writer has taken the queued frames.

@@ -46,6 +46,8 @@ pub(super) struct State {
     pub(super) failures: u32,
     /// Whether the last link or dial has failed, and no link has opened since.
     pub(super) is_broken: bool,
+    /// The size limit of a message, which is unknown until the first link has opened.
+    pub(super) message_bytes_max: usize,
     /// The channels, in a slab because every message looks one up.
     pub(super) channels: Places<Channel>,
     slot_of_key: HashMap<TargetKey, ChannelId>,
@@ -150,6 +152,7 @@ impl State {
             queue: Queue::default(),
             failures: 0,
             is_broken: false,
+            message_bytes_max: usize::MAX,
             channels: Places::new(),
             slot_of_key: HashMap::default(),
             message_types: Vec::new(),
@@ -327,6 +330,14 @@ impl State {
         }
     }
 
+    fn check_size(&self, bytes: usize) -> Result<(), Unsent> {
+        let bytes_max = self.message_bytes_max;
+        if bytes > bytes_max {
+            return Err(Unsent::TooLarge { bytes_max });
+        }
+        Ok(())
+    }
+
     pub(super) fn can_send(
         &mut self,
         slot: ChannelId,
@@ -343,6 +354,8 @@ impl State {
             return Err(Unsent::NodeDown);
         }
 
+        let bytes = outgoing.payload.len();
+        self.check_size(bytes)?;
         let asks = outgoing.replies().len();
         if asks > 0 && self.asks.len() + asks > config.asks_max {
             return Err(Unsent::TooManyAsks);
@@ -350,7 +363,7 @@ impl State {
         if !self.can_open(slot, config) {
             return Err(Unsent::TooManyChannels);
         }
-        let has_room = self.has_room(outgoing.payload.len(), config);
+        let has_room = self.has_room(bytes, config);
         let channel = self.channel(slot);
         if has_room && channel.line.is_empty() && channel.can_take() {
             Ok(())
@@ -497,7 +510,8 @@ impl State {
         }
     }
 
-    /// Sends the first waiting message of a channel, if there is one and the channel has credit.
+    /// Sends the first waiting message of a channel, if there is one and the channel has credit. A
+    /// message that is too large is returned instead.
     fn serve_one(
         &mut self,
         slot: ChannelId,
@@ -521,8 +535,12 @@ impl State {
         let Some(waiting) = self.channel(slot).line.pop_front() else {
             return false;
         };
-        self.send(slot, waiting.outgoing);
-        aftermath.wakers.extend(waiting.ticket.settle(Ok(())));
+        let outcome = self.check_size(waiting.outgoing.payload.len());
+        match outcome {
+            Ok(()) => self.send(slot, waiting.outgoing),
+            Err(_) => aftermath.handed_back.push(waiting.outgoing),
+        }
+        aftermath.wakers.extend(waiting.ticket.settle(outcome));
         true
     }
 
@@ -596,6 +614,44 @@ impl State {
         self.channel(slot).is_sending_large = false;
         self.close_if_flushing(slot);
         self.serve_channel(slot, config, aftermath);
+    }
+
+    /// Withdraws the fragmented messages that exceed the size limit, for which the receiver would
+    /// close the link, and returns their number. Call it before the link's first write.
+    pub(super) fn withdraw_oversized(
+        &mut self,
+        config: &LinkConfig,
+        aftermath: &mut Aftermath,
+    ) -> u64 {
+        let bytes_max = self.message_bytes_max;
+        let large = self.queue.large_messages();
+        let oversized: Vec<_> = large.filter(|&(_, bytes)| bytes > bytes_max).collect();
+
+        for &(number, bytes) in &oversized {
+            self.queue.cancel_large(number);
+            let Some(&slot) = self.slot_of_number.get(&number) else {
+                continue;
+            };
+
+            // A fragmented message is the last one of its channel, so the next takes its position.
+            let channel = self.channels.get_mut(slot).expect(CHANNEL_LIVES);
+            channel.sent -= 1;
+            channel.credit.refund(bytes);
+
+            let is_inside = |_: &u64, ask: &mut AskInFlight| {
+                ask.channel == number && ask.sequence == channel.sent
+            };
+            let asks: Vec<_> = self.asks.extract_if(is_inside).collect();
+            channel.asked -= u64::from(!asks.is_empty());
+            for (_, ask) in asks {
+                let note = RemoteAskError::TooLarge { bytes_max };
+                let error = note.clone().into();
+                aftermath.failed.push((ask.sink, error, Some(note)));
+            }
+
+            self.resume_after_large(number, config, aftermath);
+        }
+        oversized.len() as u64
     }
 
     /// Closes a refused channel, so that the next message opens a new one.
