@@ -19,9 +19,10 @@ const USE_BYTES: &str = " (a `Vec<u8>` can take twice its length, and `Bytes` do
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RemoteTellError<M> {
-    /// The remote mailbox has no credit left, or the link's queue is full. Only
-    /// [`try_tell`](super::RemoteRef::try_tell) returns this; [`tell`](super::RemoteRef::tell)
-    /// waits.
+    /// The remote mailbox has no credit left, or the link's queue is full.
+    /// [`tell`](super::RemoteRef::tell) waits in these cases, and returns this error only at
+    /// [`channels_max`](super::LinkConfig::channels_max), or at
+    /// [`asks_max`](super::LinkConfig::asks_max) if the message contains a reply.
     #[error("the remote mailbox or the link is full; the message was not sent")]
     Full(M),
     /// The encoded message exceeds the size limit of the link.

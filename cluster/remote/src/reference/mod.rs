@@ -689,6 +689,8 @@ where
                     Some(Err(RemoteTellError::TooLarge { bytes_max, .. })) => {
                         return Err(RemoteAskError::TooLarge { bytes_max });
                     }
+                    // Other actors have taken the last channels in the meantime.
+                    Some(Err(RemoteTellError::Full(_))) => return Err(AskError::Refused.into()),
                     // The link was lost before the request left the wait queue, so it was not sent.
                     Some(Err(_)) => return Err(RemoteAskError::NotConnected),
                     // The request was never sent.

@@ -1,7 +1,7 @@
 //! The limit of channels and monitors refuses only the excess, and the link stays open.
 
 use treewarden_remote::{LinkCount, OpenRefusal, RemoteAskError, RemoteRef, RemoteTellError};
-use treewarden_runtime::{ExitReason, MonitorEvent};
+use treewarden_runtime::{AskError, ExitReason, MonitorEvent};
 
 use super::support::*;
 
@@ -50,6 +50,18 @@ async fn sender_gets_the_tells_beyond_the_limit_back() {
     assert_eq!(soon(actors[LIMIT].ask(Msg::Noted)).await, Ok(vec![]));
     assert_eq!(a.count(LinkCount::MessagesNacked), 0);
     assert_eq!(b.count(LinkCount::LinksAccepted), 1);
+}
+
+#[tokio::test]
+async fn waiting_ask_beyond_the_limit_is_refused() {
+    let (_a, _b, actors) = limited(LIMIT, LIMIT).await;
+
+    let asks = actors.iter().map(|actor| actor.ask(Msg::Noted));
+    let asks = asks.map(IntoFuture::into_future);
+    let results = soon(treewarden_base::join::join_all(asks)).await;
+    for result in &results[LIMIT..] {
+        assert_eq!(*result, Err(AskError::Refused.into()));
+    }
 }
 
 #[tokio::test]
