@@ -1,16 +1,16 @@
 //! The receiving side of acknowledged messages: drops duplicates and sends acknowledgements.
 
-use std::sync::Weak;
+use std::sync::{Arc, Mutex, Weak};
 
 use tokio::time::Instant;
-use treewarden_runtime::Receipt;
+use treewarden_runtime::{Receipt, TellError};
 
 use super::{
     Answering,
-    deliveries::{Attempt, DeliveryId},
+    deliveries::{Attempt, Deliveries, DeliveryId},
 };
 use treewarden_base::sync::MutexExt;
-use treewarden_membership::swim::BootUid;
+use treewarden_membership::swim::{BootUid, NodeName};
 
 use crate::{
     counters::LinkCount,
@@ -25,18 +25,61 @@ pub(crate) struct Awaited {
 }
 
 impl Awaited {
-    fn tell(&self, handled: bool) {
+    fn tell(&self, result: Result<(), NoAnswer>) {
         if let Some(answering) = self.answering.upgrade() {
-            answering.acknowledge(self.number, handled);
+            answering.acknowledge(self.number, result);
+        }
+    }
+}
+
+/// The outcome of a pending delivery, which is reported when its last holder drops it.
+///
+/// A receipt cannot distinguish a rejected message from a failed handler. The channel therefore
+/// also holds the outcome, until the mailbox has accepted or rejected the message.
+pub(crate) struct Outcome {
+    deliveries: Arc<Mutex<Deliveries<Awaited>>>,
+    sender: NodeName,
+    id: DeliveryId,
+    result: Mutex<Result<(), NoAnswer>>,
+}
+
+impl Outcome {
+    /// Returns the receipt that travels with the message, and records whether it was handled.
+    pub(crate) fn receipt(self: &Arc<Self>) -> Receipt {
+        let outcome = self.clone();
+        Receipt::new(move |handled| {
+            if handled {
+                *outcome.result.locked() = Ok(());
+            }
+        })
+    }
+
+    /// Records that the mailbox has rejected the message, so that no handler has seen it.
+    pub(crate) fn reject<M>(self: Arc<Self>, error: &TellError<M>) {
+        *self.result.locked() = Err(match error {
+            TellError::Full(_) | TellError::TooHeavy(_) => NoAnswer::Refused,
+            TellError::Stopped(_) | TellError::Gone(_) => NoAnswer::Dead,
+        });
+    }
+}
+
+impl Drop for Outcome {
+    fn drop(&mut self) {
+        let result = *self.result.locked();
+        let mut deliveries = self.deliveries.locked();
+        let awaited = deliveries.settle(Instant::now(), &self.sender, self.id, result.is_ok());
+        drop(deliveries);
+        if let Some(awaited) = awaited {
+            awaited.tell(result);
         }
     }
 }
 
 impl Answering {
-    /// Records a delivery attempt. Returns a receipt if the message should enter the mailbox.
+    /// Records a delivery attempt. Returns its outcome if the message should enter the mailbox.
     ///
     /// Otherwise the attempt is answered here, or when an earlier attempt has finished.
-    pub(crate) fn receive(&self, attempt: WireDelivery, deadline: Instant) -> Option<Receipt> {
+    pub(crate) fn receive(&self, attempt: WireDelivery, deadline: Instant) -> Option<Arc<Outcome>> {
         let WireDelivery {
             boot,
             delivery,
@@ -61,31 +104,21 @@ impl Answering {
                 .arrive(now, &self.caller.name, id, deadline, awaited);
         match arrived {
             Attempt::Fresh => {
-                let deliveries = self.deliveries.clone();
-                let sender = self.caller.name.clone();
-
-                // The closure runs later, when the handler has returned or the message is dropped.
-                return Some(Receipt::new(move |handled| {
-                    let now = Instant::now();
-                    let awaited = deliveries.locked().settle(now, &sender, id, handled);
-                    if let Some(awaited) = awaited {
-                        awaited.tell(handled);
-                    }
+                return Some(Arc::new(Outcome {
+                    deliveries: self.deliveries.clone(),
+                    sender: self.caller.name.clone(),
+                    id,
+                    result: Mutex::new(Err(NoAnswer::NoReply)),
                 }));
             }
-            // No reply is sent yet. The receipt of the earlier attempt sends it.
+            // No reply is sent yet. The outcome of the earlier attempt sends it.
             Attempt::InHands => self.counters.add(LinkCount::DuplicatesDropped, 1),
             Attempt::Handled => {
                 self.counters.add(LinkCount::DuplicatesDropped, 1);
-                self.acknowledge(number, true);
+                self.acknowledge(number, Ok(()));
             }
             // Too many deliveries of this sender are remembered. It retries after a backoff.
-            Attempt::Refused => {
-                self.pipe.push(&Frame::ReplyError {
-                    number,
-                    error: NoAnswer::Refused,
-                });
-            }
+            Attempt::Refused => self.acknowledge(number, Err(NoAnswer::Refused)),
         }
         None
     }
@@ -98,17 +131,13 @@ impl Answering {
         self.deliveries.locked().release(&self.caller.name, id);
     }
 
-    fn acknowledge(&self, number: u64, handled: bool) {
-        self.pipe.push(&if handled {
-            Frame::Reply {
+    fn acknowledge(&self, number: u64, result: Result<(), NoAnswer>) {
+        self.pipe.push(&match result {
+            Ok(()) => Frame::Reply {
                 number,
                 payload: &[],
-            }
-        } else {
-            Frame::ReplyError {
-                number,
-                error: NoAnswer::NoReply,
-            }
+            },
+            Err(error) => Frame::ReplyError { number, error },
         });
     }
 }

@@ -304,8 +304,9 @@ pub enum DeliveryError {
         reason: RemoteAskError,
     },
     /// The message may have been handled, or may still be. Its link was lost, its handler failed,
-    /// or the deadline passed before the acknowledgement arrived. Sending it to another boot or
-    /// another actor is safe only if it may be handled twice.
+    /// the mailbox discarded it after accepting it, or the deadline passed before the
+    /// acknowledgement arrived. Sending it to another boot or another actor is safe only if it may
+    /// be handled twice.
     #[error(
         "the message was not acknowledged by attempt {attempts}, and may have been handled: {reason}"
     )]

@@ -271,3 +271,36 @@ async fn delivery_above_the_limit_of_the_receiver_is_not_repeated() {
         })
     );
 }
+
+/// Starts two nodes. The backoff of the first exceeds the timeout of a delivery.
+async fn pair_without_retries() -> (Node, Node) {
+    let world = World::default();
+    let mut spec = Spec::default();
+    spec.config.backoff_min = Duration::from_secs(3600);
+    spec.config.backoff_max = spec.config.backoff_min;
+    let a = Node::start_with(&world, id("a", 1), spec).await;
+    (a, Node::start(&world, "b").await)
+}
+
+#[tokio::test]
+async fn delivery_that_the_mailbox_rejects_is_not_handled() {
+    let (a, b) = pair_without_retries().await;
+    let weight = |message: &Msg| if let Msg::Note(_) = message { 101 } else { 1 };
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(8).weigh(100, weight));
+    let actor = b.system.spawn_with(options, Recorder::default()).unwrap();
+    b.links.expose("r", &actor).unwrap();
+    let r = a.remote(&b, "r");
+    let not_handled = |error: AskError| DeliveryError::NotHandled {
+        attempts: 1,
+        reason: error.into(),
+    };
+
+    let too_heavy = soon(r.deliver(Msg::Note(1))).await;
+    assert_eq!(too_heavy, Err(not_handled(AskError::Refused)));
+
+    soon(r.deliver(Msg::Stop)).await.unwrap();
+    soon(actor.closed()).await;
+    let gone = soon(r.deliver(Msg::Stop)).await;
+    assert_eq!(gone, Err(not_handled(AskError::Dead)));
+    assert_eq!(a.count(LinkCount::RepliesLate), 0);
+}

@@ -28,7 +28,7 @@ use crate::{
     codec::{CodecError, shared_bytes::decoding},
     counters::LinkCount,
     credit::{Returns, Window},
-    inbound::{Answering, endpoint::Endpoint},
+    inbound::{Answering, endpoint::Endpoint, receipts::Outcome},
 };
 use treewarden_base::sync::MutexExt;
 
@@ -54,6 +54,8 @@ struct State<M> {
 pub(super) struct Waiting<M> {
     pub(super) message: Message<M>,
     pub(super) context: Option<MessageContext>,
+    /// Present if the message must be acknowledged.
+    pub(super) outcome: Option<Arc<Outcome>>,
     pub(super) sequence: u64,
     pub(super) bytes: usize,
 }
@@ -167,6 +169,9 @@ impl<M: Send + 'static> Forwarder<M> {
                 Receiver::Actor(actor) => {
                     let telling = actor.tell(message, waiting.context, &self.mailbox.answering);
                     if let Err(error) = telling.await {
+                        if let Some(outcome) = waiting.outcome {
+                            outcome.reject(&error);
+                        }
                         self.mailbox.not_told(error, waiting.sequence);
                     }
                 }

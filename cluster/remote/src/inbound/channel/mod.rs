@@ -30,6 +30,7 @@ use treewarden_runtime::{MessageContext, TellError, wire};
 use super::{
     Answering,
     exposed::{Exposed, Exposures},
+    receipts::Outcome,
 };
 use crate::{
     codec::{CodecError, LONG_BYTES, shared_bytes::decoding},
@@ -94,7 +95,8 @@ const TOGETHER: usize = 16;
 /// The metadata of a message that has been admitted but not yet decoded.
 struct Arrived {
     context: Option<MessageContext>,
-    has_receipt: bool,
+    /// Present if the message must be acknowledged.
+    outcome: Option<Arc<Outcome>>,
     sequence: u64,
     was_forwarding: bool,
 }
@@ -124,7 +126,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         let was_forwarding = self.forwarder.is_at_work();
         let mut arrived = Arrived {
             context: None,
-            has_receipt: false,
+            outcome: None,
             sequence,
             was_forwarding,
         };
@@ -138,14 +140,14 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
             // A delivery always has a deadline. It determines how long duplicates are recognized.
             let deadline = now + Duration::from_micros(wire.remaining_us.unwrap_or(0));
 
-            // The receipt acknowledges the message when its handler has returned. Without one,
-            // `receive` has taken care of the reply, and only the credit must be returned.
-            let Some(receipt) = self.mailbox().answering.receive(attempt, deadline) else {
+            // The receipt acknowledges the message when its handler has returned. Without an
+            // outcome, `receive` has taken care of the reply, and only the credit must be returned.
+            let Some(outcome) = self.mailbox().answering.receive(attempt, deadline) else {
                 self.taken(1, bytes);
                 return Ok(None);
             };
-            context = context.with_receipt(receipt);
-            arrived.has_receipt = true;
+            context = context.with_receipt(outcome.receipt());
+            arrived.outcome = Some(outcome);
         }
         arrived.context = Some(context);
         Ok(Some(arrived))
@@ -270,6 +272,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
                 let waiting = waiting.map(|((message, sequence), bytes)| Waiting {
                     message: Message::Decoded(message),
                     context: None,
+                    outcome: None,
                     sequence,
                     bytes,
                 });
@@ -312,7 +315,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
 
         // A message must not overtake the backlog. One with a receipt also goes to the forwarder,
         // because `try_tell` copies the context, and a copy has no receipt.
-        let message = if arrived.was_forwarding || arrived.has_receipt {
+        let message = if arrived.was_forwarding || arrived.outcome.is_some() {
             message
         } else {
             match self
@@ -330,6 +333,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         Ok(self.forwarder.line_up([Waiting {
             message: Message::Decoded(message),
             context: arrived.context,
+            outcome: arrived.outcome,
             sequence,
             bytes,
         }]))
@@ -351,6 +355,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             self.forwarder.line_up([Waiting {
                 message: Message::Encoded(payload, decode::<W, M>),
                 context: arrived.context,
+                outcome: arrived.outcome,
                 sequence: arrived.sequence,
                 bytes,
             }])
