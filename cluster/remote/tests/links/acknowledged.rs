@@ -304,3 +304,17 @@ async fn delivery_that_the_mailbox_rejects_is_not_handled() {
     assert_eq!(gone, Err(not_handled(AskError::Dead)));
     assert_eq!(a.count(LinkCount::RepliesLate), 0);
 }
+
+#[tokio::test]
+async fn delivery_on_a_refused_link_is_not_handled() {
+    let (a, b) = pair_without_retries().await;
+    b.expose("r", Recorder::default());
+
+    // The other node completes the handshake, and refuses the link only after it.
+    b.world.place(&a.id, Location::Down);
+    let refused = soon(a.remote(&b, "r").deliver(Msg::Note(1))).await;
+    assert!(
+        matches!(refused, Err(DeliveryError::NotHandled { .. })),
+        "{refused:?}"
+    );
+}

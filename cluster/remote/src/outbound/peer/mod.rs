@@ -645,8 +645,14 @@ impl Peer {
             Frame::Ping => {}
             Frame::Goodbye => return Err(LinkError::Goodbye),
             // The dialer does not wait after its `Confirm`, so a refusal of the handshake can
-            // arrive here.
-            Frame::Refuse { reason } => return Err(LinkError::WasRefused(reason)),
+            // arrive here. The acceptor has then read no message, as if the dial had failed.
+            Frame::Refuse { reason } => {
+                let mut state = self.locked();
+                if let Phase::Open { .. } = state.phase {
+                    state.phase = Phase::Dialing;
+                }
+                return Err(LinkError::WasRefused(reason));
+            }
             Frame::Hello(_)
             | Frame::Welcome { .. }
             | Frame::Confirm { .. }
