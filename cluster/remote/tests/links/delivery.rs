@@ -568,3 +568,40 @@ async fn tells_follow_a_name_that_was_withdrawn_and_exposed_again() {
     soon(r.tell(Msg::Note(2))).await.unwrap();
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![2]));
 }
+
+#[tokio::test]
+async fn messages_to_the_next_actor_of_a_name_stay_in_order() {
+    let (a, b, r) = pair().await;
+    let first = b.expose("name", Recorder::default());
+    let named = a.remote(&b, "name");
+    soon(named.tell(Msg::Stop)).await.unwrap();
+    soon(first.closed()).await;
+
+    // The next actor takes the name between a rejected message and the following ones.
+    let gate = Arc::new(tokio::sync::Semaphore::new(0));
+    let recorder = Recorder {
+        gate: Some(gate.clone()),
+        ..Recorder::default()
+    };
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let next = b.system.spawn_with(options, recorder).unwrap();
+    let links = b.links.weak();
+    b.links.counters().listen(move |what, _| {
+        if what == LinkCount::MessagesRefused {
+            links.upgrade().unwrap().expose("name", &next).unwrap();
+        }
+    });
+    let own_frame = treewarden_runtime::MessageContext::new();
+    named.try_tell_with(Msg::Note(0), own_frame).unwrap();
+    for number in 1..10 {
+        named.try_tell(Msg::Note(number)).unwrap();
+    }
+    until(|| a.count(LinkCount::MessagesNacked) == 1).await;
+
+    // The last message is sent while the others wait for the mailbox.
+    let last = named.tell(Msg::Note(10));
+    soon(r.ask(Msg::Noted)).await.unwrap();
+    gate.add_permits(10);
+    soon(last).await.unwrap();
+    assert_eq!(soon(named.ask(Msg::Noted)).await, Ok((1..=10).collect()));
+}

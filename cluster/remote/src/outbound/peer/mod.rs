@@ -58,7 +58,7 @@ use crate::{
     message::{error_from_wire, next_number},
 };
 use locked::Locked;
-use state::{Aftermath, AskInFlight, Phase, Refused, State};
+use state::{Aftermath, AskInFlight, Phase, Refused, RefusedAt, State};
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::{BootUid, NodeId};
 
@@ -592,7 +592,7 @@ impl Peer {
                 // Another actor may have the name by now, so the next message reopens the channel.
                 // A message that is cut short by that gets no nack of its own.
                 let unfinished = match reason {
-                    Nack::Gone => self.close_refused(channel).unfinished,
+                    Nack::Gone => self.close_refused(channel, RefusedAt::Message).unfinished,
                     _ => None,
                 };
                 if unfinished.is_some() {
@@ -616,7 +616,7 @@ impl Peer {
             Frame::OpenRefused { channel, reason } => {
                 // The channel is closed before its asks fail. Otherwise a caller could send another
                 // ask on it, and the receiver refuses a channel only once.
-                let nacked = self.close_refused(channel).sent;
+                let nacked = self.close_refused(channel, RefusedAt::Open).sent;
                 self.counters.add(LinkCount::MessagesNacked, nacked);
                 let note = RemoteAskError::NotOpened(reason);
 
@@ -742,10 +742,10 @@ impl Peer {
     ///
     /// Call this before failing the channel's asks. Otherwise a caller could send another ask on it
     /// in between, and the receiver refuses a channel only once.
-    fn close_refused(&self, channel: u32) -> Refused {
+    fn close_refused(&self, channel: u32, refusal: RefusedAt) -> Refused {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
-        let refused = state.close_refused(channel, &self.config, &mut aftermath);
+        let refused = state.close_refused(channel, refusal, &self.config, &mut aftermath);
         drop(state);
         aftermath.settle();
         refused

@@ -128,6 +128,15 @@ pub(super) struct AskInFlight {
     pub(super) is_of_application: bool,
 }
 
+/// The point at which the receiver has refused a channel.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum RefusedAt {
+    /// It has not opened the channel.
+    Open,
+    /// It has rejected a message, because the actor was gone.
+    Message,
+}
+
 /// What a channel had carried when it was refused.
 #[derive(Default)]
 pub(super) struct Refused {
@@ -658,6 +667,7 @@ impl State {
     pub(super) fn close_refused(
         &mut self,
         number: u32,
+        refusal: RefusedAt,
         config: &LinkConfig,
         aftermath: &mut Aftermath,
     ) -> Refused {
@@ -666,12 +676,20 @@ impl State {
         };
         let channel = self.channel(slot);
         let sent = channel.sent;
-        let mut unfinished = None;
-        if !channel.is_closing {
+        if channel.is_closing {
+            let unfinished = None;
+            return Refused { sent, unfinished };
+        }
+
+        // The later messages of an open channel go to the next actor of the name. A new channel
+        // would overtake those that wait for its mailbox, so it needs the confirmation first.
+        let may_have_backlog = refusal == RefusedAt::Message && channel.key.is_of_application();
+        let unfinished = self.queue.cancel_large(number).then(|| sent - 1);
+        if may_have_backlog {
+            self.idle.retain(|&idle| idle != slot);
+            self.close(slot);
+        } else {
             self.slot_of_number.remove(&number);
-            if self.queue.cancel_large(number) {
-                unfinished = Some(sent - 1);
-            }
             self.queue.push(&Frame::Close { channel: number });
             self.reset_channel(slot, config, aftermath);
         }
