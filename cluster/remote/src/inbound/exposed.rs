@@ -3,11 +3,13 @@
 use std::{
     any::Any,
     collections::hash_map::Entry,
+    convert::Infallible,
     fmt,
     marker::PhantomData,
     sync::{Arc, Mutex},
 };
 
+use tokio::sync::oneshot;
 use treewarden_base::env::HashMap;
 use treewarden_runtime::{ActorId, ActorRef, Monitor};
 
@@ -34,7 +36,12 @@ struct Named {
     target: Arc<dyn Exposed>,
     /// The same actor for messages of other versions, or types.
     also: Vec<Arc<dyn Exposed>>,
+    /// Dropping it resolves the [`Removal`] of `target`.
+    _in_force: oneshot::Sender<Infallible>,
 }
+
+/// Resolves when a name is removed, or is exposed again.
+pub(crate) type Removal = oneshot::Receiver<Infallible>;
 
 /// A type-erased exposed actor.
 pub(crate) trait Exposed: Send + Sync {
@@ -85,36 +92,30 @@ impl Exposures {
         &self,
         name: &str,
         target: &ActorRef<M>,
-    ) -> Result<(), ExposeError> {
+    ) -> Result<Removal, ExposeError> {
         if !(1..=TARGET_BYTES_MAX).contains(&name.len()) {
             return Err(ExposeError::NameLength { bytes: name.len() });
         }
 
         let target = Arc::new(Target::<W, M>(target.clone(), PhantomData));
         let mut names = self.actors.locked();
-        match names.entry(name.into()) {
-            Entry::Occupied(mut entry) => {
-                let named = entry.get_mut();
-                if named.target.id() != target.id() {
-                    if !named.target.is_gone() {
-                        return Err(ExposeError::NameTaken { name: name.into() });
-                    }
-
-                    // These entries belong to the previous actor.
-                    named.also.clear();
-                }
-
-                // The same actor may be exposed again, and then keeps its additional message types.
-                named.target = target;
+        let also = match names.get_mut(name) {
+            // The same actor may be exposed again, and then keeps its additional message types.
+            Some(named) if named.target.id() == target.id() => std::mem::take(&mut named.also),
+            Some(named) if !named.target.is_gone() => {
+                return Err(ExposeError::NameTaken { name: name.into() });
             }
-            Entry::Vacant(entry) => {
-                entry.insert(Named {
-                    target,
-                    also: Vec::new(),
-                });
-            }
-        }
-        Ok(())
+            _ => Vec::new(),
+        };
+
+        let (in_force, removal) = oneshot::channel();
+        let named = Named {
+            target,
+            also,
+            _in_force: in_force,
+        };
+        names.insert(name.into(), named);
+        Ok(removal)
     }
 
     /// Lets the actor that is exposed as `name` also accept another message version or type.

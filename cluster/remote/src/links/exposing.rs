@@ -6,7 +6,9 @@ use treewarden_runtime::ActorRef;
 
 use super::{Links, Shared};
 use crate::{
-    connection::pipe::stopped, error::ExposeError, inbound::endpoint::Resolver,
+    connection::pipe::stopped,
+    error::ExposeError,
+    inbound::{endpoint::Resolver, exposed::Removal},
     message::RemoteMessage,
 };
 
@@ -39,8 +41,8 @@ impl Links {
         name: &str,
         target: &ActorRef<M>,
     ) -> Result<(), ExposeError> {
-        self.shared.exposures.insert::<W, M>(name, target)?;
-        self.shared.withdraw_when_gone(name, target);
+        let removal = self.shared.exposures.insert::<W, M>(name, target)?;
+        self.shared.withdraw_when_gone(name, target, removal);
         Ok(())
     }
 
@@ -100,19 +102,25 @@ impl Shared {
         name: &str,
         target: &ActorRef<M>,
     ) -> Result<(), ExposeError> {
-        self.exposures.insert::<M, M>(name, target)?;
-        self.withdraw_when_gone(name, target);
+        let removal = self.exposures.insert::<M, M>(name, target)?;
+        self.withdraw_when_gone(name, target, removal);
         Ok(())
     }
 
-    /// Starts a task that removes the name when the address is gone.
-    fn withdraw_when_gone<M: Send + 'static>(self: &Arc<Self>, name: &str, target: &ActorRef<M>) {
+    /// Starts a task that removes the name when the address is gone. It ends early at `removal`.
+    fn withdraw_when_gone<M: Send + 'static>(
+        self: &Arc<Self>,
+        name: &str,
+        target: &ActorRef<M>,
+        removal: Removal,
+    ) {
         let links = Arc::downgrade(self);
         let target = target.clone();
         let name = Arc::<str>::from(name);
         let mut stop = self.stop.subscribe();
         self.spawn(async move {
             tokio::select! {
+                _ = removal => return,
                 _ = target.closed() => {}
                 _ = stopped(&mut stop) => {}
             }

@@ -605,3 +605,20 @@ async fn messages_to_the_next_actor_of_a_name_stay_in_order() {
     soon(last).await.unwrap();
     assert_eq!(soon(named.ask(Msg::Noted)).await, Ok((1..=10).collect()));
 }
+
+#[tokio::test]
+async fn name_that_is_exposed_again_or_withdrawn_leaves_no_task() {
+    let b = Node::start(&World::default(), "b").await;
+    let actor = b.system.spawn(Recorder::default());
+    soon(actor.ask(Msg::Noted)).await.unwrap();
+    let metrics = tokio::runtime::Handle::current().metrics();
+    let before = metrics.num_alive_tasks();
+
+    for number in 0..100 {
+        let name = format!("r{number}");
+        b.links.expose(&name, &actor).unwrap();
+        b.links.expose(&name, &actor).unwrap();
+        b.links.withdraw(&name);
+    }
+    until(|| metrics.num_alive_tasks() <= before).await;
+}
