@@ -30,7 +30,7 @@ use crate::{
 /// The number of ping intervals between two checks whether a link is still used.
 const PINGS_PER_CHECK: u32 = 10;
 
-/// The interval at which a dial checks whether the address of a caller has become known.
+/// The interval at which a dial checks whether the address of its node has become known.
 const LOCATE_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Dials after `pause`, serves the link until it ends, and then reports the loss to `peer`.
@@ -136,17 +136,22 @@ async fn dial(
     pause: Duration,
 ) -> Result<Greeted, LinkError> {
     sleep(pause).await;
+
+    let is_unlocated = || links.directory.locate(&peer.id) == Location::Unknown;
     let connecting = async {
-        // A node that has just joined can call this one before gossip has brought its address.
-        while links.directory.locate(&peer.id) == Location::Unknown && links.is_called_by(&peer.id)
-        {
+        // Before gossip has brought the address of a node that has just joined, that node can call
+        // this one, and a third node can pass on a reference to it.
+        while is_unlocated() && (links.is_called_by(&peer.id) || peer.has_first_calls()) {
             sleep(LOCATE_INTERVAL).await;
         }
         tunnel::connect(links, &peer.id, via.as_ref()).await
     };
-    let connection = timeout(links.config.connect_timeout, connecting)
-        .await
-        .map_err(|_| LinkError::Silent)??;
+    let connection = match timeout(links.config.connect_timeout, connecting).await {
+        Ok(connected) => connected?,
+        Err(_) if is_unlocated() => return Err(LinkError::Unlocated),
+        Err(_) => return Err(LinkError::Silent),
+    };
+
     let call = Call {
         lane: peer.lane,
         link: links.next_link(),

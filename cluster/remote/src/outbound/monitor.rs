@@ -23,7 +23,8 @@ use treewarden_base::{sync::MutexExt, task};
 /// * [`Down`](MonitorEvent::Down) with [`Unreachable`](ExitReason::Unreachable), once, when the
 ///   link is lost or membership finds the node unreachable. The actor may still be running. The
 ///   next call of [`next`](Self::next) reconnects. Exits in between are missed unless the address
-///   is gone.
+///   is gone. A boot that this node's membership does not know stays unreachable, because it may
+///   yet be announced.
 /// * [`Gone`](MonitorEvent::Gone) with [`NodeDown`](ExitReason::NodeDown) when that boot of the
 ///   node is declared down. The same event follows when *this* node rejoins after it was declared
 ///   down, because the other node has then reported this node's actors as gone. The monitored actor

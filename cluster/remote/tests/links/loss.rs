@@ -41,7 +41,9 @@ async fn a_link_that_was_lost_is_dialed_again_by_the_next_message() {
 #[tokio::test]
 async fn failed_dial_counts_queued_messages_and_returns_waiting_ones() {
     let world = World::default();
-    let a = Node::start(&world, "a").await;
+    let mut spec = Spec::default();
+    spec.config.connect_timeout = Duration::from_millis(50);
+    let a = Node::start_with(&world, id("a", 1), spec).await;
     let nowhere = id("nowhere", 1);
     let r = a.links.remote::<Msg>(&nowhere, "r");
     let mut queued = 0;
@@ -223,4 +225,32 @@ async fn tell_to_a_caller_waits_until_its_address_is_known() {
     tokio::time::sleep(Duration::from_millis(50)).await;
     a.world.place(&a.id, Location::At(a.links.local_addr()));
     assert_eq!(soon(back.ask(Msg::Noted)).await, Ok(vec![1]));
+}
+
+/// A third node can pass on a reference to a node that has just joined.
+#[tokio::test]
+async fn first_call_and_monitor_wait_until_the_address_is_known() {
+    let (a, b, r) = pair().await;
+    a.world.place(&b.id, Location::Unknown);
+    let mut monitor = r.monitor();
+    soon(r.tell(Msg::Note(1))).await.unwrap();
+
+    tokio::time::sleep(Duration::from_millis(50)).await;
+    a.world.place(&b.id, Location::At(b.links.local_addr()));
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1]));
+    let event = tokio::time::timeout(Duration::ZERO, monitor.next()).await;
+    assert!(event.is_err(), "{event:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_first_dial_waits_for_an_unknown_address() {
+    let a = Node::start(&World::default(), "a").await;
+    let r = a.links.remote::<Msg>(&id("nowhere", 1), "r");
+    let connect_timeout = LinkConfig::default().connect_timeout;
+
+    for waits in [true, false] {
+        let begun = tokio::time::Instant::now();
+        soon(r.ask(Msg::Noted)).await.unwrap_err();
+        assert_eq!(begun.elapsed() >= connect_timeout, waits);
+    }
 }

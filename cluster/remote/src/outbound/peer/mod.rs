@@ -321,6 +321,16 @@ impl Peer {
         self.stop.subscribe()
     }
 
+    /// Returns whether monitors or messages of the application wait for a dial that follows no
+    /// failure.
+    pub(crate) fn has_first_calls(&self) -> bool {
+        let state = self.locked();
+        let slots = state.slot_of_number.values();
+        let mut open = slots.filter_map(|slot| state.channels.get(*slot));
+        !state.is_broken
+            && (!state.monitors.is_empty() || open.any(|channel| channel.key.is_of_application()))
+    }
+
     /// Records that the link is established.
     pub(crate) fn opened(&self, message_bytes_max: usize) {
         let mut aftermath = Aftermath::default();
