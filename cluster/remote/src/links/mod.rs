@@ -104,6 +104,8 @@ pub struct Shared {
     stop: StopSender,
     runtime: Handle,
     tasks: Mutex<JoinSet<()>>,
+    /// Held while a shutdown waits for `tasks`, which wakes only one waiter.
+    joining: tokio::sync::Mutex<()>,
 }
 
 impl Links {
@@ -167,6 +169,7 @@ impl Links {
             stop: watch::Sender::new(None),
             runtime,
             tasks: Mutex::default(),
+            joining: tokio::sync::Mutex::default(),
         });
 
         shared.spawn(accept(shared.clone(), transport));

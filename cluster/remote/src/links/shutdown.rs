@@ -1,6 +1,7 @@
 //! Flushes the accepted messages and closes the links.
 
 use std::{
+    future::poll_fn,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
@@ -86,20 +87,19 @@ impl Links {
     /// [`close_timeout`](crate::LinkConfig::close_timeout), 10 seconds by default, to reach their
     /// mailboxes. A warning names the receivers that have not confirmed them by then. After that,
     /// queued replies are written, and asks in flight fail.
+    ///
+    /// # Cancel safety
+    ///
+    /// If the future is dropped while it waits for the tells, the links stay open and accept
+    /// messages again. After that, they close in the background.
     pub async fn shutdown(&self) {
         let _flush = self.flush().await;
         self.shared.close();
 
-        let mut tasks = std::mem::take(&mut *self.shared.tasks.locked());
-        let all_ended = async { while tasks.join_next().await.is_some() {} };
         // Allow one `close_timeout` for the goodbye, and another for a busy machine.
-        if timeout(
-            self.shared.config.close_timeout.saturating_mul(2),
-            all_ended,
-        )
-        .await
-        .is_err()
-        {
+        let limit = self.shared.config.close_timeout.saturating_mul(2);
+        if timeout(limit, self.shared.join_tasks()).await.is_err() {
+            let mut tasks = std::mem::take(&mut *self.shared.tasks.locked());
             tasks.shutdown().await;
         }
     }
@@ -136,6 +136,14 @@ impl Shared {
         for peer in self.peers_of(node) {
             peer.deliver_accepted(names, awaiting).await;
         }
+    }
+
+    /// Waits until all tasks have stopped. They stay in their set, because dropping it would abort
+    /// a link before it has stopped its writer.
+    async fn join_tasks(&self) {
+        let _turn = self.joining.lock().await;
+        let join_next = || poll_fn(|cx| self.tasks.locked().poll_join_next(cx));
+        while join_next().await.is_some() {}
     }
 
     /// Signals all links and tasks to stop.

@@ -1,10 +1,15 @@
 //! A graceful shutdown with messages in flight.
 
-use std::sync::Arc;
+use std::{
+    pin::pin,
+    sync::Arc,
+    task::{Context, Waker},
+};
 
+use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 use tracing::Level;
-use treewarden_remote::{LinkCount, RemoteAskError, RemoteTellError};
+use treewarden_remote::{Awaiting, LinkCount, RemoteAskError, RemoteMessage, RemoteTellError};
 use treewarden_runtime::AskError;
 use treewarden_testkit::LogCapture;
 
@@ -91,4 +96,28 @@ async fn only_asks_that_a_leaving_node_has_not_read_are_safe_to_retry() {
     assert_eq!(read, Err(AskError::Disconnected.into()));
     assert_eq!(unread, Err(RemoteAskError::NodeDown));
     assert_eq!(soon(r.ask(Msg::Noted)).await, Err(RemoteAskError::NodeDown));
+}
+
+#[tokio::test]
+async fn cancelled_shutdown_still_closes_the_links() {
+    let (_a, b, r) = pair().await;
+    let cancelling = async {
+        until(|| b.links.counters().asks_in_hand() == 1).await;
+        let polled = pin!(b.links.shutdown()).poll(&mut Context::from_waker(Waker::noop()));
+        assert!(polled.is_pending());
+    };
+
+    let (held, ()) = tokio::join!(soon(r.ask(Msg::Hold)), cancelling);
+    assert_eq!(held, Err(AskError::Disconnected.into()));
+}
+
+#[tokio::test]
+async fn each_concurrent_shutdown_waits_until_the_links_are_closed() {
+    let (_a, b, r) = pair().await;
+    soon(r.ask(Msg::Noted)).await.unwrap();
+    let shut_down = async || {
+        soon(b.links.shutdown()).await;
+        b.links.incoming()
+    };
+    assert_eq!(tokio::join!(shut_down(), shut_down()), (0, 0));
 }
