@@ -121,3 +121,32 @@ async fn each_concurrent_shutdown_waits_until_the_links_are_closed() {
     };
     assert_eq!(tokio::join!(shut_down(), shut_down()), (0, 0));
 }
+
+/// A message of a protocol of the library, for which a leave does not wait.
+#[derive(Serialize, Deserialize)]
+struct Internal;
+
+impl RemoteMessage for Internal {
+    const NAME: &'static str = "treewarden/test";
+    const VERSION: u32 = 1;
+}
+
+#[tokio::test]
+async fn confirmation_includes_a_sender_that_waits_to_open_its_channel() {
+    let world = World::default();
+    let mut spec = Spec::default();
+    spec.config.queue_bytes_max = 1;
+    let a = Node::start_with(&world, id("a", 1), spec).await;
+    let b = Node::start(&world, "b").await;
+    let local = b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+
+    // The first message fills the queue of the link.
+    a.links.remote(&b.id, "other").try_tell(Internal).unwrap();
+    let waiting = r.tell(Msg::Note(1));
+    let links = a.links.weak().upgrade().unwrap();
+    soon(links.deliver_accepted(&b.id, None, Awaiting::Arrival)).await;
+
+    assert_eq!(soon(local.ask(Msg::Noted)).await, Ok(vec![1]));
+    soon(waiting).await.unwrap();
+}

@@ -78,7 +78,11 @@ impl State {
                 .iter()
                 .flat_map(|name| self.slots_of_name(name.as_str().into()))
                 .collect(),
-            None => self.slot_of_number.values().copied().collect(),
+            // A sender may still be waiting to open its channel.
+            None => {
+                let open = self.slot_of_number.values();
+                open.chain(&self.waiting_for_room).copied().collect()
+            }
         };
 
         let step = |slot| {
