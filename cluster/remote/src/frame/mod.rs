@@ -92,7 +92,7 @@ pub enum Frame<'a> {
     },
     /// Opens a channel for one actor and one message type.
     Open {
-        /// The number of the channel. It is never reused on a link.
+        /// The number of the channel. It is reused only after all other numbers.
         channel: u32,
         /// The name under which the actor is exposed.
         target: &'a str,

@@ -25,7 +25,7 @@ use crate::{
     },
     credit::SendCredit,
     error::RemoteAskError,
-    frame::{FRAGMENT_BYTES, Frame, WireContext},
+    frame::{FRAGMENT_BYTES, Frame, SHUTDOWN_CHANNEL, WireContext},
     message::{Exported, Outgoing, Sink, context_to_wire},
     outbound::{
         monitor::MonitorInbox,
@@ -423,8 +423,7 @@ impl State {
         // The first message opens the channel. It follows `Open` without waiting for a reply, on
         // the initial credit.
         let number = *channel.number.get_or_insert_with(|| {
-            let number = self.next_channel_number;
-            self.next_channel_number += 1;
+            let number = free_number(&mut self.next_channel_number, &self.slot_of_number);
             self.slot_of_number.insert(number, slot);
             self.queue.push(&Frame::Open {
                 channel: number,
@@ -755,6 +754,18 @@ impl State {
     }
 }
 
+/// Returns the number for a new channel. A peer that lives long can use up all numbers, so they
+/// wrap around below the reserved ones.
+fn free_number(next: &mut u32, open: &HashMap<u32, ChannelId>) -> u32 {
+    loop {
+        let number = *next;
+        *next = (number + 1) % SHUTDOWN_CHANNEL;
+        if !open.contains_key(&number) {
+            return number;
+        }
+    }
+}
+
 impl Channel {
     /// Returns the messages of the waiting senders to them.
     pub(super) fn return_waiting(&mut self, cause: Unsent, aftermath: &mut Aftermath) {
@@ -778,5 +789,37 @@ impl Aftermath {
             sink.fail(error, note);
         }
         self.wakers.into_iter().for_each(Waker::wake);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Opens a channel to the actor with this name, and returns its number.
+    fn open(state: &mut State, name: &str) -> Option<u32> {
+        let slot = state.add_channel(TargetKey {
+            name: name.into(),
+            message: "test",
+            version: 1,
+            is_endpoint: false,
+        });
+        let outgoing = Outgoing {
+            payload: Vec::new().into(),
+            cold: None,
+        };
+        state.send(slot, outgoing);
+        state.channel(slot).number
+    }
+
+    #[test]
+    fn channel_numbers_wrap_around_and_skip_reserved_and_open_ones() {
+        let mut state = State::new();
+        assert_eq!(open(&mut state, "old"), Some(0));
+
+        let last = SHUTDOWN_CHANNEL - 1;
+        state.next_channel_number = last;
+        assert_eq!(open(&mut state, "last"), Some(last));
+        assert_eq!(open(&mut state, "wrapped"), Some(1));
     }
 }
