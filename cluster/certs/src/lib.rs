@@ -247,7 +247,10 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         (Some(cluster), _) | (None, Some(cluster)) => cluster.clone(),
         (None, None) => CLUSTER_DEFAULT.to_owned(),
     };
-    // All names are checked before the first file is written.
+
+    // All names are checked before the first file is written. That of the cluster is recorded even
+    // if the plan has no nodes.
+    Identity::new(&cluster, "node").map_err(CertsError::Name)?;
     let identities: Vec<Identity> = plan
         .nodes
         .iter()
@@ -443,5 +446,19 @@ mod tests {
         fs::remove_dir_all(&dir).unwrap();
         assert_eq!(outcomes, [true, true]);
         assert_eq!(kept, key);
+    }
+
+    #[test]
+    fn invalid_cluster_name_is_rejected_without_nodes() {
+        let dir = std::env::temp_dir().join(format!("treewarden-name-{}", std::process::id()));
+        let written = write(&Plan {
+            dir: dir.clone(),
+            cluster: Some("my cluster".to_owned()),
+            nodes: Vec::new(),
+            days: 30,
+        });
+        let was_created = fs::remove_dir_all(&dir).is_ok();
+        assert!(matches!(written, Err(CertsError::Name(_))), "{written:?}");
+        assert!(!was_created);
     }
 }
