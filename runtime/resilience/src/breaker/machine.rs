@@ -309,7 +309,8 @@ impl Breaker {
 
     /// Returns the cause for opening, if the failed or slow calls reach their ratio of `calls`.
     fn too_bad(&self, counts: Counts, calls: u64) -> Option<Cause> {
-        let reaches = |bad: u64, ratio: f64| bad > 0 && bad as f64 >= ratio * calls as f64;
+        // 7 / 100 rounds to the same value as 0.07, whereas 0.07 * 100 is more than 7.
+        let reaches = |bad: u64, ratio: f64| bad > 0 && bad as f64 / calls as f64 >= ratio;
         let slow = self.config.slow;
         if reaches(counts.failed, self.failure_ratio()) {
             Some(Cause::Failures)

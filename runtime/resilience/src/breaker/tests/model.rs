@@ -17,7 +17,7 @@ struct Model {
     window: VecDeque<bool>,
     length: usize,
     min_calls: usize,
-    ratio: f64,
+    percent: u64,
     open_for_ms: u64,
     open_for_max_ms: u64,
     opened_in_a_row: u32,
@@ -86,7 +86,8 @@ impl Model {
                 }
                 let calls = self.window.len();
                 let bad = self.window.iter().filter(|bad| **bad).count();
-                if failed && calls >= self.min_calls && bad as f64 >= self.ratio * calls as f64 {
+                let is_too_bad = 100 * bad as u64 >= self.percent * calls as u64;
+                if failed && calls >= self.min_calls && is_too_bad {
                     self.open(now_ms);
                 }
             }
@@ -94,9 +95,7 @@ impl Model {
             (State::HalfOpen, Some(failed)) => {
                 self.probes_failed += u64::from(failed);
                 self.probes_passed += u64::from(!failed);
-                if self.probes_failed > 0
-                    && self.probes_failed as f64 >= self.ratio * self.probes as f64
-                {
+                if 100 * self.probes_failed >= self.percent * self.probes {
                     self.open(now_ms);
                 } else if self.probes_failed + self.probes_passed == self.probes {
                     self.close();
@@ -118,16 +117,17 @@ impl Model {
 }
 
 fn pair(random: &mut Xorshift) -> (Breaker, Model) {
-    let length = 1 + random.below(12) as u32;
+    let length = [25, 1 + random.below(12) as u32][random.below(4).min(1) as usize];
     let min_calls = 1 + random.below(u64::from(length)) as u32;
-    let ratio = [0.1, 0.25, 0.5, 0.75, 1.0][random.below(5) as usize];
+    // In floating point, 0.28 * 25 and 0.56 * 25 are more than 7 and 14.
+    let percent = [10, 25, 28, 50, 56, 75, 100][random.below(7) as usize];
     let open_for_ms = 1 + random.below(500);
     let open_for_max_ms = open_for_ms + random.below(2000);
     let probes = 1 + random.below(6);
     let breaker = BreakerConfig::default()
         .last_calls(length)
         .min_calls(min_calls)
-        .failure_ratio(ratio)
+        .failure_ratio(percent as f64 / 100.0)
         .open_for(ms(open_for_ms))
         .open_for_max(ms(open_for_max_ms))
         .probes(probes as u32)
@@ -138,7 +138,7 @@ fn pair(random: &mut Xorshift) -> (Breaker, Model) {
         window: VecDeque::new(),
         length: length as usize,
         min_calls: min_calls as usize,
-        ratio,
+        percent,
         open_for_ms,
         open_for_max_ms,
         opened_in_a_row: 0,

@@ -322,3 +322,18 @@ fn probes_that_arrive_slowly_each_have_their_whole_timeout() {
     last.success(now + secs(7));
     assert_eq!(breaker.state(), State::Closed);
 }
+
+#[test]
+fn every_percentage_opens_at_exactly_its_number_of_calls() {
+    for percent in 1..=100 {
+        let ratio = percent as f64 / 100.0;
+        let config = config().last_calls(100).min_calls(100);
+        let failures = config.clone().failure_ratio(ratio);
+        let slow_calls = config.slow_calls(secs(1), ratio);
+        for (config, bad) in [(failures, "x"), (slow_calls, "s")] {
+            let script = |count: usize| ".".repeat(100 - count) + &bad.repeat(count);
+            check(&config, &script(percent - 1), State::Closed);
+            check(&config, &script(percent), State::Open);
+        }
+    }
+}
