@@ -67,8 +67,11 @@ impl Sample {
     }
 
     /// A mostly unused limit is no evidence that a higher one would work.
+    ///
+    /// The half is rounded down, as admission rounds the share of a class. Otherwise a class with a
+    /// share of 0.6 could never use half of a limit of 8.1, which would then never rise again.
     fn uses_half_of(self, limit: f64) -> bool {
-        f64::from(self.in_flight_max) * 2.0 >= limit
+        self.in_flight_max >= limit as u32 / 2
     }
 }
 

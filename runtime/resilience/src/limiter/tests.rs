@@ -482,3 +482,27 @@ fn healthy_service_with_varying_latency_is_not_limited() {
         assert!(share <= 0.02, "{share}");
     });
 }
+
+#[test]
+fn limit_recovers_while_all_calls_have_a_smaller_share() {
+    let algorithms = [Algorithm::aimd(), Algorithm::gradient()];
+    for (algorithm, share) in algorithms.into_iter().flat_map(|a| [(a, 0.6), (a, 0.9)]) {
+        for overloaded_windows in 0..40 {
+            let limiter = aimd().algorithm(algorithm).limits(1, 100).build().unwrap();
+            let mut now = Instant::now();
+            window(&limiter, ".", &mut now);
+            for _ in 0..overloaded_windows {
+                window(&limiter, "x", &mut now);
+            }
+
+            for _ in 0..200 {
+                let admit = || limiter.try_acquire_within(share, now).ok();
+                let calls: Vec<_> = std::iter::from_fn(admit).collect();
+                now += ms(10);
+                calls.into_iter().for_each(|call| call.success(now));
+            }
+            let case = format!("{algorithm:?} at {share} after {overloaded_windows} windows");
+            assert_eq!(limiter.limit(), 100, "{case}");
+        }
+    }
+}
