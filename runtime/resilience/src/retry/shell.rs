@@ -57,6 +57,8 @@ impl Retry {
                 }
             };
 
+            // The error can hold a resource, such as the connection of a response.
+            drop(last_error);
             let failed = match timeout(this_attempt.time_left, attempt(this_attempt)).await {
                 // A success needs no report: `next_attempt` has already made the budget's deposit.
                 Ok(Ok(value)) => return Ok(value),
@@ -66,8 +68,7 @@ impl Retry {
                     failed
                 }
                 Err(_elapsed) => {
-                    // The attempt was dropped midway, so its effect is unknown. An earlier error no
-                    // longer describes the last attempt.
+                    // The attempt was dropped midway, so its effect is unknown.
                     last_error = None;
                     Class::MaybeHandled.into()
                 }

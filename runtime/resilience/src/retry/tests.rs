@@ -512,3 +512,18 @@ fn default_deadline_leaves_room_for_a_long_attempt_timeout() {
     let short = RetryConfig::default().attempt_timeout(secs(2));
     assert_eq!(short.build().unwrap().deadline(), secs(30));
 }
+
+#[tokio::test(start_paused = true)]
+async fn error_releases_its_connection_before_the_next_attempt() {
+    let pool = tokio::sync::Semaphore::new(1);
+    let attempt = async |attempt: Attempt| {
+        let connection = pool.acquire().await.unwrap();
+        match attempt.number {
+            1 => Err(connection),
+            number => Ok(number),
+        }
+    };
+    let retry = config().build().unwrap();
+    let outcome = retry.run(Idempotency::No, |_| Class::NotHandled.into(), attempt);
+    assert_eq!(outcome.await.map_err(|error| error.reason), Ok(2));
+}
