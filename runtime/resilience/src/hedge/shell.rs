@@ -17,7 +17,7 @@ enum Event<R> {
 
 impl Hedge {
     /// Starts attempts, numbered from 1, and returns the first success, or the last error when all
-    /// have failed.
+    /// have failed. Another attempt may have been handled, even if the last one to fail was not.
     ///
     /// Cancel safety: dropping this future drops all attempts. The first success drops the other
     /// attempts.

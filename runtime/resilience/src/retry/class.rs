@@ -9,7 +9,7 @@ use crate::IdempotencyKey;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
     /// A retry would fail again, as after invalid input, a missing permission or a missing
-    /// resource.
+    /// resource. A `Dependency` assumes that the attempt had no effect.
     Permanent,
     /// The receiver has certainly not started the request, as when it was rejected or shed, or
     /// there was no connection. A retry is always safe.

@@ -43,7 +43,8 @@ pub struct RetryError<E> {
     pub reason: GiveUp,
     /// The attempts made; 0 if the deadline had passed before the first.
     pub attempts: u32,
-    /// The error of the last attempt; `None` if that ran out of time, or if there was none.
+    /// The error of the last attempt; `None` if that ran out of time, or if there was none. An
+    /// earlier attempt of an idempotent operation may have been handled, even if this one was not.
     pub last: Option<E>,
 }
 
