@@ -27,6 +27,8 @@ pub struct Rate {
     /// When the burst is full again, in nanoseconds since the epoch ("theoretical arrival time").
     /// Wraps after 584 years.
     full_at_ns: AtomicU64,
+    /// The latest time at which permits were taken. It is written before `full_at_ns`.
+    taken_at_ns: AtomicU64,
     /// The first `now`.
     epoch: OnceLock<Instant>,
     /// Whether the rate was ever changed. Until then, `pace` is not read.
@@ -51,6 +53,7 @@ impl Rate {
             permit_ns,
             burst,
             full_at_ns: AtomicU64::new(0),
+            taken_at_ns: AtomicU64::new(0),
             epoch: OnceLock::new(),
             is_changed: AtomicBool::new(false),
             pace: Mutex::new(Pace::USUAL),
@@ -251,8 +254,12 @@ impl Rate {
         let burst_ns = self.permit_ns * u64::from(burst);
         let weight_ns = self.permit_ns * u64::from(weight);
 
-        let mut full_at_ns = self.full_at_ns.load(Ordering::Relaxed);
+        let mut full_at_ns = self.full_at_ns.load(Ordering::Acquire);
         loop {
+            // Another thread may have read the clock later, and taken its permits first. From this
+            // caller's time, the rest of the burst would appear to be in the future.
+            let now_ns = now_ns.max(self.taken_at_ns.load(Ordering::Relaxed));
+
             // An idle rate saves up at most one burst, so a full time in the past counts as now.
             let new_full_at_ns = full_at_ns.max(now_ns).saturating_add(weight_ns);
             // The permits are available once the new full time is at most one burst away.
@@ -266,12 +273,13 @@ impl Rate {
                 return Err(Limited::NotYet { retry_after });
             }
 
-            // Relaxed: the word protects no other data.
+            // Release: a thread that sees the new word also sees its time.
+            self.taken_at_ns.fetch_max(now_ns, Ordering::Relaxed);
             match self.full_at_ns.compare_exchange_weak(
                 full_at_ns,
                 new_full_at_ns,
-                Ordering::Relaxed,
-                Ordering::Relaxed,
+                Ordering::AcqRel,
+                Ordering::Acquire,
             ) {
                 Ok(_) => {
                     return Ok(Taken {

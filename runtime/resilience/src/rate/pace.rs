@@ -32,7 +32,7 @@ impl Pace {
     pub(super) fn change(&self, speed: f64, now_ns: u64) -> Self {
         let own_ns = self.own_time(now_ns);
         Pace {
-            since_ns: now_ns,
+            since_ns: now_ns.max(self.since_ns),
             own_ns,
             speed,
         }

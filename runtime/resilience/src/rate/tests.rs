@@ -540,3 +540,18 @@ async fn raising_the_rate_admits_waiters_sooner_and_in_order() {
     }
     assert_eq!(rate.per_second(), 0.5);
 }
+
+/// A thread can read the clock before another one, and reach the rate limit after it.
+#[test]
+fn earlier_now_counts_as_no_time_having_passed() {
+    check(&[(0, 0, 0), (900, 1, 0), (899, 2, 0), (898, 1, 100)]);
+
+    let rate = rate();
+    let epoch = Instant::now();
+    rate.try_acquire(0, epoch).unwrap();
+    let later = epoch + secs(9);
+    rate.set_per_second(1.0, later).unwrap();
+    rate.try_acquire(3, later).unwrap();
+    rate.set_per_second(2.0, epoch).unwrap();
+    assert!(rate.try_acquire(1, later).is_err());
+}
