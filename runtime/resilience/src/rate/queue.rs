@@ -26,6 +26,8 @@ pub(super) struct WaitQueue {
     settled_ns: u64,
     /// The full time of the last turn in the queue.
     end_ns: u64,
+    /// The sum of the weights of all turns in the queue.
+    weights_ns: u64,
     /// The first turn is always a waiting one.
     turns: VecDeque<Turn>,
     next_ticket: Ticket,
@@ -72,6 +74,7 @@ impl WaitQueue {
             burst_ns,
             settled_ns: 0,
             end_ns: 0,
+            weights_ns: 0,
             turns: VecDeque::new(),
             next_ticket: 0,
             last_apart: None,
@@ -126,6 +129,7 @@ impl WaitQueue {
             apart_ns,
             timer,
         });
+        self.weights_ns += weight_ns;
         self.end_ns = full_ns;
         ticket
     }
@@ -158,7 +162,7 @@ impl WaitQueue {
                 turn.apart_ns = turn.apart_ns.max(due_ns).max(came_ns);
                 std::mem::swap(&mut timer.waker, waker);
                 // This fixes the turn's time. It stays in the queue while an earlier caller is
-                // waiting, and `last_apart` makes `leave` take its slow path until then.
+                // waiting.
                 turn.timer = None;
                 self.last_apart = self.last_apart.max(Some(ticket));
                 self.settle();
@@ -194,53 +198,70 @@ impl WaitQueue {
         let Some(position) = self.position(ticket) else {
             return 0;
         };
-        if let Some(timer) = &mut self.turns[position].timer {
-            *waker = timer.waker.take();
-        }
-        let first = &self.turns[0];
-        let is_plain = self.last_apart.is_none_or(|last| last < first.ticket);
-        let is_somebody_due = self.settled_ns + first.weight_ns <= now_ns + self.burst_ns;
-        if is_somebody_due || !is_plain {
-            return self.leave_with_care(position, now_ns);
-        }
-        // There are no gaps, so all later turns move up by the whole weight.
-        let left = self.turns.remove(position);
-        let weight_ns = left.map_or(0, |left| left.weight_ns);
-        self.end_ns -= weight_ns;
-        weight_ns
-    }
 
-    /// The slow path of [`leave`](WaitQueue::leave), for a queue in which some turns have a fixed
-    /// time or are already due.
-    fn leave_with_care(&mut self, position: usize, now_ns: u64) -> u64 {
-        let end_ns = self.end_ns;
-        let left_full_ns = self.full_behind(position + 1);
+        // Unless the front of the queue is behind the clock, no permits have been lost.
+        let is_behind = self.full_behind(position.min(1), now_ns) < now_ns;
+        let lost_until_ns = is_behind.then(|| self.full_behind(position + 1, now_ns));
         let Some(left) = self.turns.remove(position) else {
             return 0;
         };
+        self.weights_ns -= left.weight_ns;
+
         // A gap before the removed turn remains.
         let mut taken_ns = left.apart_ns;
-        if let Some(next) = self.turns.get_mut(position) {
-            next.apart_ns = next.apart_ns.max(std::mem::take(&mut taken_ns));
-            self.last_apart = self.last_apart.max(Some(next.ticket));
+        if position < self.turns.len() {
+            self.keep_apart(position, std::mem::take(&mut taken_ns));
         }
+
         // Permits that accrued while the burst was full are lost, and move no turn up.
-        let mut behind = self.turns.range_mut(position..);
-        if let Some(next) = behind.find(|turn| turn.timer.is_some()) {
-            next.apart_ns = next.apart_ns.max(now_ns.min(left_full_ns));
-            self.last_apart = self.last_apart.max(Some(next.ticket));
+        let mut behind = self.turns.range(position..);
+        if let Some(lost_until_ns) = lost_until_ns
+            && let Some(next) = behind.position(|turn| turn.timer.is_some())
+        {
+            self.keep_apart(position + next, lost_until_ns);
         }
-        self.end_ns = self.full_behind(self.turns.len());
+
+        *waker = left.timer.and_then(|timer| timer.waker);
+        let end_ns = self.end_ns;
+        self.end_ns = self.full_behind_all();
         self.settle();
+
         // Other callers may have taken permits after the queue's end, so do not refund time that
         // has already passed.
         end_ns.saturating_sub(self.end_ns.max(taken_ns).max(now_ns))
     }
 
-    /// Returns the full time after the first `turns` turns.
-    fn full_behind(&self, turns: usize) -> u64 {
-        let turns = self.turns.range(..turns);
-        turns.fold(self.settled_ns, |full_ns, turn| turn.full_behind(full_ns))
+    /// Makes the permits of the turn at `position` count as taken no earlier than `apart_ns`.
+    fn keep_apart(&mut self, position: usize, apart_ns: u64) {
+        let turn = &mut self.turns[position];
+        if apart_ns > turn.apart_ns {
+            turn.apart_ns = apart_ns;
+            self.last_apart = self.last_apart.max(Some(turn.ticket));
+        }
+    }
+
+    /// Returns the full time after the first `turns` turns, or `limit_ns` if that is earlier.
+    fn full_behind(&self, turns: usize, limit_ns: u64) -> u64 {
+        let mut full_ns = self.settled_ns;
+        for turn in self.turns.range(..turns) {
+            if full_ns >= limit_ns {
+                break;
+            }
+            full_ns = turn.full_behind(full_ns);
+        }
+        full_ns.min(limit_ns)
+    }
+
+    /// Returns the full time after all turns. Those behind the last gap only add their weights.
+    fn full_behind_all(&self) -> u64 {
+        let mut full_ns = self.settled_ns;
+        let mut rest_ns = self.weights_ns;
+        let turns = self.turns.iter();
+        for turn in turns.take_while(|turn| Some(turn.ticket) <= self.last_apart) {
+            full_ns = turn.full_behind(full_ns);
+            rest_ns -= turn.weight_ns;
+        }
+        full_ns + rest_ns
     }
 
     /// Returns the wakers of the callers whose timers are now too late. Call this after each
@@ -277,6 +298,7 @@ impl WaitQueue {
     fn settle(&mut self) {
         while let Some(first) = self.turns.front().filter(|turn| turn.timer.is_none()) {
             self.settled_ns = first.full_behind(self.settled_ns);
+            self.weights_ns -= first.weight_ns;
             self.turns.pop_front();
         }
     }

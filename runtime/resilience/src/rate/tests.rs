@@ -555,3 +555,24 @@ fn earlier_now_counts_as_no_time_having_passed() {
     rate.set_per_second(2.0, epoch).unwrap();
     assert!(rate.try_acquire(1, later).is_err());
 }
+
+/// With a cost that grows with the length of the queue, this test would take many minutes.
+#[test]
+fn long_queue_is_cancelled_quickly_while_a_waiter_is_due() {
+    const WAITERS: usize = 400_000;
+    for is_reversed in [false, true] {
+        let rate = RateConfig::new(1, ms(1)).build().unwrap();
+        let epoch = Instant::now();
+        let enter = |_| rate.enter(1, Duration::MAX, epoch).unwrap();
+        let mut tickets: Vec<_> = (0..=WAITERS).filter_map(enter).collect();
+        if is_reversed {
+            tickets.reverse();
+        }
+
+        let now = epoch + ms(5);
+        for ticket in tickets {
+            rate.leave(ticket, now);
+        }
+        assert_eq!(rate.try_acquire(1, now), Ok(()));
+    }
+}
