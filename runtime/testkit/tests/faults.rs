@@ -262,3 +262,14 @@ async fn relay_injects_faults_in_front_of_an_actor() {
     settle().await;
     assert_eq!(plan.count(|fault| *fault == Fault::NotAccepted), 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn every_filter_of_a_fault_restricts_it() {
+    let is_even = |msg: &Msg| matches!(msg, Msg::Say(n) if n.is_multiple_of(2));
+    let is_large = |msg: &Msg| matches!(msg, Msg::Say(3..));
+    let plan = FaultPlan::seeded(1).drop(When::every(1).of(is_even).of(is_large));
+    let (_tree, talker, mut probe) = tree(&plan).await;
+    say(&talker, 1..=5).await;
+    let expected = ["1", "2", "3", "5"].map(String::from);
+    probe.expect_in_order(SECOND, expected).await;
+}

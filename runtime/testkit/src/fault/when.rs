@@ -10,7 +10,7 @@ use treewarden_base::random::{mix, share};
 /// [filter](Self::of) counts only the matching messages.
 pub struct When<M> {
     selection: Selection,
-    of: Option<Fits<M>>,
+    filters: Vec<Fits<M>>,
 }
 
 type Fits<M> = Box<dyn Fn(&M) -> bool + Send + Sync>;
@@ -39,22 +39,21 @@ impl<M> When<M> {
     }
 
     /// Restricts the selection to messages for which `fits` returns `true`. `fits` must not block.
-    pub fn of(self, fits: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
-        Self {
-            of: Some(Box::new(fits)),
-            ..self
-        }
+    /// With several filters, a message must match all of them.
+    pub fn of(mut self, fits: impl Fn(&M) -> bool + Send + Sync + 'static) -> Self {
+        self.filters.push(Box::new(fits));
+        self
     }
 
     fn new(selection: Selection) -> Self {
         Self {
             selection,
-            of: None,
+            filters: Vec::new(),
         }
     }
 
     pub(super) fn fits(&self, message: &M) -> bool {
-        self.of.as_ref().is_none_or(|fits| fits(message))
+        self.filters.iter().all(|fits| fits(message))
     }
 
     /// Returns whether the `n`th matching message is selected. The result depends only on `seed`
@@ -71,7 +70,7 @@ impl<M> When<M> {
 impl<M> fmt::Debug for When<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}", self.selection)?;
-        if self.of.is_some() {
+        if !self.filters.is_empty() {
             f.write_str(" of some")?;
         }
         Ok(())
