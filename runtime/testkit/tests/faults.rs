@@ -273,3 +273,15 @@ async fn every_filter_of_a_fault_restricts_it() {
     let expected = ["1", "2", "3", "5"].map(String::from);
     probe.expect_in_order(SECOND, expected).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn endless_delay_can_be_combined_with_other_delays() {
+    let plan = FaultPlan::seeded(1)
+        .delay(When::nth(1), Duration::MAX)
+        .delay(When::every(1), SECOND)
+        .jitter(When::every(1), SECOND);
+    let (_tree, talker, mut probe) = tree(&plan).await;
+    say(&talker, [1]).await;
+    probe.expect_nothing(60 * SECOND).await;
+    assert_eq!(plan.injected()[0].fault, Fault::Delayed(Duration::MAX));
+}

@@ -161,6 +161,12 @@ pub(super) struct MessageFaults<M> {
     pub(super) crash_after: Option<Crash>,
 }
 
+impl<M> MessageFaults<M> {
+    fn add_delay(&mut self, time: Duration) {
+        self.delay = Some(time.saturating_add(self.delay.unwrap_or_default()));
+    }
+}
+
 impl<M: Send + 'static> FaultPlan<M> {
     /// Creates a plan without faults. `seed` determines its [random choices](When::chance).
     pub fn seeded(seed: u64) -> Self {
@@ -326,12 +332,12 @@ impl<M: Send + 'static> FaultPlan<M> {
             }
 
             match rule.kind {
-                FaultKind::Delay(time) => *faults.delay.get_or_insert_default() += time,
+                FaultKind::Delay(time) => faults.add_delay(time),
                 FaultKind::Jitter(time_max) => {
                     // `selects` uses `seed`. Its complement makes the delay independent of that
                     // choice, which would otherwise favor short delays.
                     let random = mix(!seed ^ mix(rule.fitted));
-                    *faults.delay.get_or_insert_default() += time_max.mul_f64(share(random));
+                    faults.add_delay(time_max.mul_f64(share(random)));
                 }
                 FaultKind::Drop => faults.is_dropped = true,
                 FaultKind::Lose => faults.is_lost = true,
