@@ -24,7 +24,7 @@ use std::time::Duration;
 #[cfg(feature = "cluster")]
 use treewarden_cluster::remote::RemoteAskError;
 use treewarden_resilience::dependency::{NoAnswer, Reason};
-use treewarden_resilience::retry::{Class, Failed};
+use treewarden_resilience::retry::{Class, Failed, RetryError};
 use treewarden_runtime::{AskError, RoutedAskError};
 
 /// The delay for an overloaded receiver that names none. The backoff still applies.
@@ -35,6 +35,9 @@ const UNNAMED_DELAY: Duration = Duration::ZERO;
 pub(crate) const GRPC_PUSHBACK: &str = "grpc-retry-pushback-ms";
 
 /// Classifies the error of an ask. A refused or shed request means overload.
+///
+/// `TooLarge`, `TooMany` and `NotEncoded` are permanent, and count as having had no effect because
+/// nothing was stored. The handler may still have run, and may have had an effect elsewhere.
 #[must_use]
 pub fn ask(error: &AskError) -> Failed {
     match error {
@@ -77,6 +80,9 @@ pub fn remote_ask(error: &RemoteAskError) -> Failed {
 /// It knows the errors of asks, gRPC statuses and a refused connection, and the [`NoAnswer`] of a
 /// `DependencyLayer` or of a call with one of those errors. After any other error, the request may
 /// have been handled. Classify a `NoAnswer` with an error type of your own by its `maybe_handled`.
+///
+/// It also knows a [`RetryError`] with one of those errors. After several attempts, that request
+/// may have been handled, because the error describes only the last attempt.
 #[must_use]
 pub fn error(error: &(dyn Error + 'static)) -> Failed {
     std::iter::successors(Some(error), |error| (*error).source())
@@ -85,7 +91,11 @@ pub fn error(error: &(dyn Error + 'static)) -> Failed {
 }
 
 fn known_error(error: &(dyn Error + 'static)) -> Option<Failed> {
-    if let Some(failed) = known_no_answer(error) {
+    // The chain of an `Arc` skips the error that it contains.
+    if let Some(shared) = error.downcast_ref::<Arc<dyn Error + Send + Sync>>() {
+        return known_error(&**shared);
+    }
+    if let Some(failed) = known_call(error) {
         return Some(failed);
     }
     #[cfg(feature = "tonic")]
@@ -107,29 +117,48 @@ fn known_error(error: &(dyn Error + 'static)) -> Option<Failed> {
 }
 
 /// A downcast needs the exact type, so this tries each error type that has a classifier.
-fn known_no_answer(error: &(dyn Error + 'static)) -> Option<Failed> {
-    let failed = no_answer::<Arc<dyn Error + Send + Sync>>(error)
-        .or_else(|| no_answer::<AskError>(error))
-        .or_else(|| no_answer::<RoutedAskError>(error))
-        .or_else(|| no_answer::<io::Error>(error));
+fn known_call(error: &(dyn Error + 'static)) -> Option<Failed> {
+    let failed = call::<Arc<dyn Error + Send + Sync>>(error)
+        .or_else(|| call::<AskError>(error))
+        .or_else(|| call::<RoutedAskError>(error))
+        .or_else(|| call::<io::Error>(error));
     #[cfg(feature = "tonic")]
-    let failed = failed.or_else(|| no_answer::<tonic::Status>(error));
+    let failed = failed.or_else(|| call::<tonic::Status>(error));
     #[cfg(feature = "cluster")]
-    let failed = failed.or_else(|| no_answer::<RemoteAskError>(error));
+    let failed = failed.or_else(|| call::<RemoteAskError>(error));
     failed
 }
 
 /// Classifies a call by all its attempts, whereas its source describes only the last one.
-fn no_answer<E: Error + 'static>(failure: &(dyn Error + 'static)) -> Option<Failed> {
-    let failure = failure.downcast_ref::<NoAnswer<E>>()?;
-    let class = match failure.source().map(|last| error(last).class) {
-        Some(Class::Permanent) => Class::Permanent,
+fn call<E: Error + 'static>(failure: &(dyn Error + 'static)) -> Option<Failed> {
+    if let Some(gave_up) = failure.downcast_ref::<RetryError<E>>() {
+        return Some(retry_error(gave_up.attempts, failure.source()));
+    }
+    let summary = failure.downcast_ref::<NoAnswer<E>>()?.with_error(None);
+    Some(no_answer(summary, failure.source()))
+}
+
+fn retry_error(attempts: u32, last: Option<&(dyn Error + 'static)>) -> Failed {
+    match (attempts, last.map(error)) {
+        (0, _) => Class::NotHandled.into(),
+        (1, Some(only)) => only,
+        (_, last) => Failed {
+            class: Class::MaybeHandled,
+            retry_after: last.and_then(|last| last.retry_after),
+        },
+    }
+}
+
+fn no_answer(failure: NoAnswer<()>, last: Option<&(dyn Error + 'static)>) -> Failed {
+    // Doubt comes first, because a dependency reports a permanent failure as one without an effect.
+    let class = match last.map(|last| error(last).class) {
         _ if failure.maybe_handled => Class::MaybeHandled,
+        Some(Class::Permanent) => Class::Permanent,
         _ => Class::NotHandled,
     };
     let is_overload = matches!(failure.reason, Reason::Throttled | Reason::BulkheadFull);
     let retry_after = failure.retry_after.or(is_overload.then_some(UNNAMED_DELAY));
-    Some(Failed { class, retry_after })
+    Failed { class, retry_after }
 }
 
 /// Classifies an HTTP response, or returns `None` if its status is not an error.
@@ -180,19 +209,23 @@ fn retry_after(headers: &http::HeaderMap) -> Option<Duration> {
 /// |---|---|---|
 /// | `UNAVAILABLE` and `RESOURCE_EXHAUSTED` with a delay in `grpc-retry-pushback-ms` | not handled | yes |
 /// | The same with a negative delay, which forbids a retry | permanent | yes |
-/// | `RESOURCE_EXHAUSTED` without a delay, which can mean a quota or a size limit | maybe handled | yes |
+/// | `RESOURCE_EXHAUSTED` from [`Refusal::TooLarge`](crate::http::Refusal::TooLarge) | permanent | no |
+/// | Any other `RESOURCE_EXHAUSTED` without a delay, which can mean a quota or a size limit | maybe handled | yes |
 /// | Any code after a refused connection | not handled | no |
 /// | `UNAVAILABLE`, `DEADLINE_EXCEEDED`, `CANCELLED`, `INTERNAL`, `UNKNOWN`, `DATA_LOSS`, `OUT_OF_RANGE` | maybe handled | no |
 /// | `UNIMPLEMENTED` for a response in a compression that the client lacks | maybe handled | no |
 /// | Every other code | permanent | no |
 ///
 /// tonic reports a response above its size limit as `OUT_OF_RANGE` or `RESOURCE_EXHAUSTED`, after
-/// the server has handled the request. If your service uses `OUT_OF_RANGE` for invalid input,
-/// classify that yourself, so that it does not count toward the breaker.
+/// the server has handled the request. It reports a request above the limit in the same way. If
+/// your service uses `OUT_OF_RANGE` for invalid input, classify that yourself, so that it does not
+/// count toward the breaker. A `DependencyLayer` sees only a status that replaces the response, so
+/// it classifies `OUT_OF_RANGE` as permanent.
 #[cfg(feature = "tonic")]
 #[must_use]
 pub fn grpc(status: &tonic::Status) -> Failed {
     use tonic::Code;
+    use treewarden_runtime::http::Refusal;
 
     // A status with a source was created in this process, from an error of the transport.
     if let Some(source) = status.source() {
@@ -207,6 +240,9 @@ pub fn grpc(status: &tonic::Status) -> Failed {
         }
         (Code::Unavailable | Code::ResourceExhausted, Some(None)) => {
             Class::Permanent.after(UNNAMED_DELAY)
+        }
+        (Code::ResourceExhausted, None) if status.message() == Refusal::TooLarge.text() => {
+            Class::Permanent.into()
         }
         (Code::ResourceExhausted, None) => Class::MaybeHandled.after(UNNAMED_DELAY),
         (Code::Unimplemented, _) if is_unknown_compression(status) => Class::MaybeHandled.into(),

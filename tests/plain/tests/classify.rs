@@ -1,5 +1,6 @@
 //! Tests the classifiers of asks, HTTP responses and gRPC statuses.
 
+use std::future::{Ready, ready};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +10,9 @@ use tonic::{Code, Status};
 use treewarden::classify;
 use treewarden::cluster::remote::RemoteAskError;
 use treewarden::prelude::*;
+use treewarden::resilience::dependency::DependencyConfig;
 use treewarden::resilience::retry::Class::{MaybeHandled, NotHandled, Permanent};
+use treewarden::resilience::retry::{Attempt, Idempotency, RetryConfig};
 use treewarden::runtime::RoutedAskError;
 
 const ZERO: Duration = Duration::ZERO;
@@ -121,5 +124,49 @@ fn only_a_refused_connection_is_certainly_not_handled() {
         let mut status = Status::unavailable("");
         status.set_source(Arc::new(io::Error::from(kind)));
         assert_eq!(classify::error(&status), expected.into());
+    }
+}
+
+#[test]
+fn too_large_request_is_permanent_over_grpc_too() {
+    let too_large = AskError::TooLarge { bytes_max: 1 };
+    assert_eq!(classify::grpc(&too_large.into()), classify::ask(&too_large));
+}
+
+/// Returns the error of each attempt, and then the last one again.
+fn failing(errors: &[AskError]) -> impl FnMut(Attempt) -> Ready<Result<(), AskError>> {
+    |attempt| ready(Err(errors[errors.len().min(attempt.number as usize) - 1]))
+}
+
+#[tokio::test(start_paused = true)]
+async fn last_attempt_does_not_hide_an_earlier_one_that_may_have_had_an_effect() {
+    let too_large = AskError::TooLarge { bytes_max: 1 };
+    for (errors, expected) in [
+        (&[too_large][..], Permanent),
+        (&[AskError::Timeout, too_large], MaybeHandled),
+        (&[AskError::Timeout, AskError::Dead], MaybeHandled),
+    ] {
+        let dependency = DependencyConfig::new(SECOND).build().unwrap();
+        let call = dependency.run(Idempotency::Natural, classify::ask, failing(errors));
+        let no_answer = call.await.unwrap_err();
+        assert_eq!(classify::error(&no_answer).class, expected, "{errors:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn error_of_a_retry_is_classified_by_all_its_attempts() {
+    for (attempts, errors, expected) in [
+        (1, &[AskError::Shed][..], NotHandled.after(ZERO)),
+        (
+            2,
+            &[AskError::Timeout, AskError::Shed],
+            MaybeHandled.after(ZERO),
+        ),
+    ] {
+        let retry = RetryConfig::default().attempts_max(attempts);
+        let retry = retry.build().unwrap();
+        let call = retry.run(Idempotency::Natural, classify::ask, failing(errors));
+        let gave_up = call.await.unwrap_err();
+        assert_eq!(classify::error(&gave_up), expected, "{errors:?}");
     }
 }

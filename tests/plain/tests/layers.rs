@@ -441,3 +441,15 @@ async fn error_of_a_nested_dependency_keeps_its_class() {
     let of_client = rejected.with_error(None::<treewarden::layers::protocol::ClientError>);
     assert_eq!(classify::error(&of_client).class, Class::NotHandled);
 }
+
+#[tokio::test(start_paused = true)]
+async fn permanent_error_of_a_client_stays_permanent_outside_its_layer() {
+    let too_large = AskError::TooLarge { bytes_max: 1 };
+    let upstream = Handler(move |_| async move { Err::<Response<()>, _>(too_large) });
+    let client = DependencyLayer::http(dependency()).layer(upstream);
+    let failure = send(client, request(&[])).await.unwrap_err();
+    assert_eq!(
+        treewarden::classify::error(&failure).class,
+        Class::Permanent
+    );
+}
