@@ -453,3 +453,18 @@ async fn permanent_error_of_a_client_stays_permanent_outside_its_layer() {
         Class::Permanent
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn grpc_requests_above_the_size_limit_do_not_open_the_breaker() {
+    // A tonic server sends this status instead of a response if it refuses to decode the request.
+    let upstream = Handler(|_| async {
+        let status = tonic::Status::out_of_range("Error, decoded message length too large");
+        Ok::<Response<()>, Infallible>(status.into_http())
+    });
+    let dependency = dependency();
+    let client = DependencyLayer::grpc(dependency.clone()).layer(upstream);
+    for _ in 0..40 {
+        let _ = send(client.clone(), request(&[])).await;
+    }
+    assert_eq!(dependency.breaker().state(), State::Closed);
+}

@@ -129,6 +129,10 @@ impl<B, R> Protocol<http::Request<B>, http::Response<R>> for Grpc {
     fn classify(&self, response: &http::Response<R>) -> Option<Failed> {
         match tonic::Status::from_header_map(response.headers()) {
             Some(status) if status.code() == tonic::Code::Ok => None,
+            // A status in the headers replaces the response, so this one is about the request.
+            Some(status) if status.code() == tonic::Code::OutOfRange => {
+                Some(treewarden_resilience::retry::Class::Permanent.into())
+            }
             Some(status) => Some(crate::classify::grpc(&status)),
             // The status follows the body, or a proxy has responded.
             None => crate::classify::http(response.status(), response.headers()),
