@@ -468,3 +468,19 @@ async fn grpc_requests_above_the_size_limit_do_not_open_the_breaker() {
     }
     assert_eq!(dependency.breaker().state(), State::Closed);
 }
+
+#[tokio::test(start_paused = true)]
+async fn limiter_learns_of_a_timeout_but_not_of_a_client_that_leaves() {
+    let limiter = LimiterConfig::default().algorithm(Algorithm::aimd());
+    let limiter = limiter.window_calls_min(1).build().unwrap();
+    let admission = AdmissionLayer::new().shared(limiter.clone());
+    let hang = admission.layer(Handler(|_| pending::<Result<Response<()>, Infallible>>()));
+    let server = RequestLayer::new().timeout(2 * SECOND).layer(hang);
+
+    let impatient = tokio::time::timeout(SECOND, send(server.clone(), request(&[])));
+    assert!(impatient.await.is_err());
+    assert_eq!(limiter.limit(), 20);
+
+    assert_eq!(send(server, request(&[])).await.unwrap().status(), 504);
+    assert_eq!((limiter.limit(), limiter.in_flight()), (18, 0));
+}

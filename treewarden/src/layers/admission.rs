@@ -29,7 +29,8 @@ use super::{BoxFuture, Rejection};
 ///
 /// Put this layer inside a [`RequestLayer`](crate::http::RequestLayer). A request then waits for a
 /// bulkhead for at most half of its remaining time. A limiter admits sheddable requests up to 60% of
-/// its limit, ordinary ones up to 90%, and critical ones up to all of it.
+/// its limit, ordinary ones up to 90%, and critical ones up to all of it. For a limiter, a
+/// request that ends without a response after its deadline counts as overload.
 ///
 /// ```
 /// use std::time::Duration;
@@ -68,8 +69,9 @@ enum Step {
 }
 
 /// The permits of an admitted request.
-#[derive(Default)]
 struct Permits {
+    deadline: Option<Instant>,
+    criticality: Criticality,
     bulkheads: Vec<bulkhead::Permit>,
     limiters: Vec<InFlight>,
 }
@@ -116,7 +118,14 @@ impl AdmissionLayer {
     }
 
     async fn admit(&self, request: &Parts) -> Result<Permits, Rejection> {
-        let mut permits = Permits::default();
+        let context = MessageContext::inherited().unwrap_or_default();
+        let mut permits = Permits {
+            deadline: context.deadline(),
+            criticality: context.criticality(),
+            bulkheads: Vec::new(),
+            limiters: Vec::new(),
+        };
+
         for step in self.steps.iter() {
             match step {
                 Step::Shared(gate) => permits.acquire(gate).await?,
@@ -136,13 +145,12 @@ impl AdmissionLayer {
 
 impl Permits {
     async fn acquire(&mut self, gate: &Gate) -> Result<(), Rejection> {
-        let context = MessageContext::inherited().unwrap_or_default();
         match gate {
             Gate::Rate(rate) => rate.try_acquire(1, now())?,
             Gate::Bulkhead(bulkhead) => {
                 // In an overload the queue is always full. If requests could wait until their
                 // deadline, every one of them would start too late.
-                let wait_max = match context.deadline() {
+                let wait_max = match self.deadline {
                     Some(deadline) => deadline.saturating_duration_since(Instant::now()) / 2,
                     None => Duration::MAX,
                 };
@@ -150,7 +158,7 @@ impl Permits {
                 self.bulkheads.push(permit);
             }
             Gate::Limiter(limiter) => {
-                let share = match context.criticality() {
+                let share = match self.criticality {
                     Criticality::Sheddable => 0.6,
                     Criticality::Default => 0.9,
                     Criticality::Critical => 1.0,
@@ -163,15 +171,28 @@ impl Permits {
     }
 
     /// Releases the permits, and shows the response to the limiters.
-    fn release(self, status: StatusCode, headers: &HeaderMap) {
+    fn release(mut self, status: StatusCode, headers: &HeaderMap) {
         let grpc_code = headers.get("grpc-status").map(|code| code.as_bytes());
-        for permit in self.limiters {
+        for permit in self.limiters.drain(..) {
             match (status.as_u16(), grpc_code) {
                 // The gRPC codes are `DEADLINE_EXCEEDED` and `UNAVAILABLE`.
                 (503 | 504, _) | (_, Some(b"4" | b"14")) => permit.overloaded(now()),
                 (..400, None | Some(b"0")) => permit.success(now()),
                 // A quick error says nothing about the latency.
                 _ => drop(permit),
+            }
+        }
+    }
+}
+
+impl Drop for Permits {
+    fn drop(&mut self) {
+        // An outer layer cancels a late request, or converts its error, so its 504 never passes
+        // through this layer.
+        let now = Instant::now();
+        if self.deadline.is_some_and(|deadline| deadline <= now) {
+            for permit in self.limiters.drain(..) {
+                permit.overloaded(now.into_std());
             }
         }
     }
