@@ -158,3 +158,29 @@ async fn dependency_is_registered_with_its_counters_parts_and_actions() {
     assert!(system.protections().snapshot().is_empty());
     assert!(system.actions().all().is_empty());
 }
+
+#[tokio::test(start_paused = true)]
+async fn changes_of_an_operator_use_the_clock_of_the_policies() {
+    let system = System::new("shop");
+    let rate = RateConfig::new(1, Duration::from_secs(1));
+    let bank = DependencyConfig::new(Duration::from_secs(1)).rate(rate);
+    let bank = bank.build().unwrap();
+    register_adjustable(&system, "bank", &bank);
+    let act = async |path: &str, verb: &str, value: &str| {
+        let mut offered = system.actions_at(path).into_iter();
+        let action = offered.find(|action| *action.verb == *verb).unwrap();
+        let order = ActionOrder::by("eve").value(value);
+        action.act(order).await.unwrap();
+    };
+
+    let rate = bank.rate().unwrap();
+    rate.acquire(1, Duration::ZERO).await.unwrap();
+    tokio::time::sleep(Duration::from_secs(3600)).await;
+    rate.acquire(1, Duration::ZERO).await.unwrap();
+    act("rate/bank", "limit", "0.5").await;
+    assert_eq!(rate.acquire(1, Duration::from_secs(3)).await, Ok(()));
+
+    act("breaker/bank", "open", "").await;
+    let text = system.snapshot().to_string();
+    assert!(text.contains("forced open for 0 s"), "{text}");
+}

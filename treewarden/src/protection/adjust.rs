@@ -80,6 +80,11 @@ impl<P: Clone + Send + Sync + 'static> Limit<P> {
     }
 }
 
+/// Reads tokio's clock, as the async methods of the policies do.
+fn now() -> Instant {
+    tokio::time::Instant::now().into_std()
+}
+
 /// Converts a whole number of calls. A fraction becomes 0, which every policy rejects.
 fn calls(value: f64) -> u32 {
     if value.fract() == 0.0 {
@@ -144,9 +149,7 @@ impl Adjust for Arc<Breaker> {
                 } = *switch;
                 let breaker = breaker.clone();
                 Action::new(path.clone(), verb, effect, move |_| {
-                    let changed = breaker
-                        .upgrade()
-                        .map(|breaker| change(&breaker, Instant::now()));
+                    let changed = breaker.upgrade().map(|breaker| change(&breaker, now()));
                     let gone = || Failure::msg("the breaker no longer exists");
                     ready(changed.map(|()| done.to_owned()).ok_or_else(gone))
                 })
@@ -195,7 +198,7 @@ impl Adjust for Arc<Rate> {
             label: "permits a second, up to 100 times more or less than in the program",
             policy: Arc::downgrade(self),
             now: |rate| Some(rate.upgrade()?.per_second().to_string()),
-            set: |rate, to| Some(rate.upgrade()?.set_per_second(to, Instant::now())),
+            set: |rate, to| Some(rate.upgrade()?.set_per_second(to, now())),
         };
         limit.offer()
     }
