@@ -14,7 +14,7 @@ use crate::{
     errors::Errors,
     method::{self, Mark, Method},
     remote::WireType,
-    types::{bare, generics_of, last_segment},
+    types::{bare, generics_of, last_segment, require_send},
 };
 
 /// The input of the code generator.
@@ -288,10 +288,12 @@ fn names(
     }
 
     // The enum and the client get only the generic parameters that the messages use.
-    let types = methods
-        .iter()
-        .flat_map(|method| method.fields().map(|(_, ty)| ty).chain(method.answer()));
-    let generics = generics_of(&block.generics, types);
+    let mut generics = generics_of(&block.generics, methods.iter().flat_map(Method::types));
+    if generics.params.len() < block.generics.params.len() {
+        // A bound that was omitted with its parameter may have been the only one to imply `Send`.
+        let unconditional = methods.iter().filter(|method| !method.is_conditional());
+        require_send(&mut generics, unconditional.flat_map(Method::types));
+    }
     let krate = facade(arguments.krate.as_ref());
 
     if let (None, Some(version)) = (&arguments.remote, &arguments.version) {

@@ -180,6 +180,13 @@ use proc_macro::TokenStream;
 /// # }
 /// ```
 ///
+/// A bound that names an omitted parameter is omitted too. If a message contains a `Vec<J>`, write
+/// `J: Send + 'static` even if such a bound implies it. An associated type such as `I::Item` uses
+/// the parameters of its bound, such as the `T` of `I: Iterator<Item = T>`.
+///
+/// A parameter that is used only by methods with a `cfg` attribute needs one of them in every
+/// configuration, because the enum cannot have an unused parameter.
+///
 /// # Using the reference directly
 ///
 /// The client only sends messages. For everything else, use its `actor_ref()`, whose methods take

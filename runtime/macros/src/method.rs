@@ -2,7 +2,7 @@
 
 use std::mem::discriminant;
 
-use proc_macro2::Span;
+use proc_macro2::{Span, TokenStream};
 use quote::format_ident;
 use syn::{
     Attribute, Error, FnArg, GenericParam, Ident, ImplItemFn, Meta, Pat, PatType, Path, Result,
@@ -11,6 +11,7 @@ use syn::{
 
 use crate::{
     errors::Errors,
+    expand::selected,
     types::{bare, is_unit, last_segment, must_be_owned, result_of, returned, without_self},
 };
 
@@ -39,7 +40,8 @@ pub(crate) struct Fails {
 }
 
 pub(crate) enum Input {
-    Context,
+    /// The context, with the `cfg` attributes of its parameter.
+    Context(TokenStream),
     /// A `Reply<T>` parameter, with its `T`.
     Reply(Type),
     Field {
@@ -62,7 +64,7 @@ impl Method {
     pub(crate) fn fields(&self) -> impl Iterator<Item = (&Ident, &Type)> {
         self.inputs.iter().filter_map(|input| match input {
             Input::Field { name, ty } => Some((name, ty)),
-            Input::Context | Input::Reply(_) => None,
+            Input::Context(_) | Input::Reply(_) => None,
         })
     }
 
@@ -73,10 +75,20 @@ impl Method {
         }
     }
 
-    pub(crate) fn takes_context(&self) -> bool {
-        self.inputs
-            .iter()
-            .any(|input| matches!(input, Input::Context))
+    /// Returns whether a `cfg` attribute can remove the method.
+    pub(crate) fn is_conditional(&self) -> bool {
+        !selected(&self.attributes, &["cfg"]).is_empty()
+    }
+
+    /// Returns whether the method takes the context in every configuration.
+    pub(crate) fn always_takes_context(&self) -> bool {
+        let is_context = |input: &Input| matches!(input, Input::Context(cfgs) if cfgs.is_empty());
+        !self.is_conditional() && self.inputs.iter().any(is_context)
+    }
+
+    /// Returns the types of the message's fields and of its reply.
+    pub(crate) fn types(&self) -> impl Iterator<Item = &Type> {
+        self.fields().map(|(_, ty)| ty).chain(self.answer())
     }
 
     pub(crate) fn try_name(&self) -> Ident {
@@ -191,7 +203,7 @@ fn read_with(
         };
         let is_same = |other: &Input| discriminant(other) == discriminant(&input);
         match input {
-            Input::Context if inputs.iter().any(is_same) => {
+            Input::Context(_) if inputs.iter().any(is_same) => {
                 errors.at(argument, "the context is taken twice: leave one out");
             }
             Input::Reply(_) if inputs.iter().any(is_same) => {
@@ -203,7 +215,7 @@ fn read_with(
 
     let reply_parameter = inputs.iter().find_map(|input| match input {
         Input::Reply(answer) => Some(answer.clone()),
-        Input::Context | Input::Field { .. } => None,
+        Input::Context(_) | Input::Field { .. } => None,
     });
     // An ask either returns its reply or takes a `Reply` parameter. A method *fails* if the error
     // that it returns ends the incarnation, instead of being sent to the caller.
@@ -253,7 +265,7 @@ fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) ->
     // borrowed `Context` is therefore taken to be the actor's, but an owned one without type
     // arguments is a user's type and becomes a field.
     if behind_reference(ty).is_some_and(|ty| names_last(ty, "Context")) {
-        return Some(Input::Context);
+        return Some(Input::Context(selected(&argument.attrs, &["cfg"])));
     }
     if is_context(ty) {
         let what = "the context is lent to the method: take `cx: &mut Context<Self>`";

@@ -7,14 +7,19 @@ use proc_macro2::{TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::{
     Expr, ExprPath, GenericArgument, GenericParam, Generics, Ident, Lifetime, PathArguments,
-    PredicateType, ReturnType, TraitBound, Type, TypeBareFn, TypeImplTrait, TypeInfer, TypePath,
-    TypeReference, WherePredicate,
+    PredicateType, ReturnType, TraitBound, Type, TypeBareFn, TypeImplTrait, TypeInfer, TypeParam,
+    TypeParamBound, TypePath, TypeReference, WherePredicate,
     punctuated::Punctuated,
     visit::{self, Visit},
     visit_mut::{self, VisitMut},
 };
 
 use crate::errors::Errors;
+
+/// Common bounds that cannot be the source of an associated type.
+const WITHOUT_ASSOCIATED_TYPES: [&str; 8] = [
+    "Clone", "Copy", "Debug", "Default", "Send", "Sized", "Sync", "Unpin",
+];
 
 /// Strips parentheses, and the invisible group that `macro_rules` puts around a type.
 pub(crate) fn bare(ty: &Type) -> &Type {
@@ -190,11 +195,18 @@ pub(crate) fn generics_of<'a>(
     generics: &Generics,
     types: impl Iterator<Item = &'a Type>,
 ) -> Generics {
-    let types: TokenStream = types.map(ToTokens::to_token_stream).collect();
+    let types: Vec<_> = types.collect();
+    let mut used = quote!(#(#types)*);
+    for param in generics.type_params() {
+        if types.iter().any(|ty| projects(ty, &param.ident)) {
+            used.extend(defining_bounds(generics, param, quote!(#(#types)*)));
+        }
+    }
+
     let unused: Vec<_> = generics
         .params
         .iter()
-        .filter(|param| !names(types.clone(), name(param)))
+        .filter(|param| !names(used.clone(), name(param)))
         .map(|param| name(param).clone())
         .collect();
     let is_out_of_scope = |tokens: TokenStream| {
@@ -228,6 +240,74 @@ pub(crate) fn generics_of<'a>(
         });
     }
     kept
+}
+
+/// Returns whether `ty` names an associated type of `param` without its trait, as in `I::Item`.
+fn projects(ty: &Type, param: &Ident) -> bool {
+    struct Search<'a> {
+        param: &'a Ident,
+        is_found: bool,
+    }
+
+    impl Visit<'_> for Search<'_> {
+        fn visit_type_path(&mut self, ty: &TypePath) {
+            let segments = &ty.path.segments;
+            self.is_found |= segments.len() > 1 && segments[0].ident == *self.param;
+            visit::visit_type_path(self, ty);
+        }
+    }
+
+    let mut search = Search {
+        param,
+        is_found: false,
+    };
+    search.visit_type(ty);
+    search.is_found
+}
+
+/// Returns the bounds of `param` that can define its associated types, so that their parameters are
+/// kept too. Returns none if one of them needs only the parameters in `types`.
+fn defining_bounds(generics: &Generics, param: &TypeParam, types: TokenStream) -> TokenStream {
+    let predicates = generics.where_clause.iter().flat_map(|it| &it.predicates);
+    let in_clause = predicates.filter_map(|predicate| match predicate {
+        WherePredicate::Type(it) if is_param(&it.bounded_ty, &param.ident) => Some(&it.bounds),
+        _ => None,
+    });
+
+    let mut defining = TokenStream::new();
+    for bound in param.bounds.iter().chain(in_clause.flatten()) {
+        let TypeParamBound::Trait(TraitBound { path, .. }) = bound else {
+            continue;
+        };
+        let last = path.segments.last().map(|last| last.ident.to_string());
+        if last.is_some_and(|last| WITHOUT_ASSOCIATED_TYPES.contains(&&*last)) {
+            continue;
+        }
+
+        let mut params = generics.params.iter().map(name);
+        if params.all(|other| !names(quote!(#path), other) || names(types.clone(), other)) {
+            return TokenStream::new();
+        }
+        path.to_tokens(&mut defining);
+    }
+    defining
+}
+
+/// Adds `Send + 'static` to each parameter that is one of `types`.
+///
+/// Other types get no bound, because a `where` clause on a type with lifetimes can be ambiguous.
+pub(crate) fn require_send<'a>(generics: &mut Generics, types: impl Iterator<Item = &'a Type>) {
+    let types: Vec<_> = types.collect();
+    for param in generics.type_params_mut() {
+        if types.iter().any(|ty| is_param(ty, &param.ident)) {
+            param.bounds.push(syn::parse_quote!(::core::marker::Send));
+            param.bounds.push(syn::parse_quote!('static));
+        }
+    }
+}
+
+fn is_param(ty: &Type, param: &Ident) -> bool {
+    matches!(bare(ty), Type::Path(ty) if ty.path.is_ident(param))
 }
 
 fn retain<T, P: Default>(list: &mut Punctuated<T, P>, mut good: impl FnMut(&mut T) -> bool) {

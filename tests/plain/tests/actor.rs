@@ -595,3 +595,117 @@ async fn types_and_names_can_be_written_in_any_way() {
     made.nothing().await.unwrap();
     assert_eq!((made.get().await, made.later().await), (Ok(7), Ok(7)));
 }
+
+mod hidden_parameters {
+    //! Tests messages that rely on a bound with a parameter that they do not name.
+
+    pub(crate) trait Job<C>: Send + 'static {
+        type Output: Send + 'static;
+
+        fn run(&self, context: &C) -> Self::Output;
+    }
+
+    impl Job<u8> for u32 {
+        type Output = u32;
+
+        fn run(&self, context: &u8) -> u32 {
+            self * u32::from(*context)
+        }
+    }
+
+    pub(crate) struct Worker<J, C>(pub(crate) Option<J>, pub(crate) C);
+
+    #[treewarden::actor]
+    impl<J: Job<C>, C: Send + 'static> Worker<J, C> {
+        #[ask]
+        pub(crate) fn replace(&mut self, job: J) -> Option<J> {
+            self.0.replace(job)
+        }
+    }
+
+    pub(crate) struct Runner<J, C>(pub(crate) J, pub(crate) C);
+
+    #[treewarden::actor]
+    impl<J: Job<C>, C: Send + 'static> Runner<J, C> {
+        #[ask]
+        pub(crate) fn run(&mut self) -> J::Output {
+            self.0.run(&self.1)
+        }
+    }
+
+    pub(crate) struct Source<I>(pub(crate) I);
+
+    #[treewarden::actor]
+    impl<I, T> Source<I>
+    where
+        I: Iterator<Item = T> + Send + 'static,
+        T: Send + 'static,
+    {
+        #[ask]
+        pub(crate) fn pull(&mut self) -> Option<I::Item> {
+            self.0.next()
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn messages_can_rely_on_bounds_with_other_parameters() {
+    use hidden_parameters::*;
+
+    let system = System::new("test");
+    let worker: WorkerClient<u32> = system.spawn(Worker(Some(1), 2)).into();
+    assert_eq!(worker.replace(3).await, Ok(Some(1)));
+    let runner: RunnerClient<u32, u8> = system.spawn(Runner(3, 2)).into();
+    assert_eq!(runner.run().await, Ok(6));
+    let source = SourceClient::from(system.spawn(Source(5..9)));
+    assert_eq!(source.pull().await, Ok(Some(5)));
+}
+
+/// Its context and its hook exist only in another configuration.
+struct Quiet;
+
+#[treewarden::actor]
+impl Quiet {
+    #[ask]
+    fn echo(&mut self, #[cfg(any())] cx: &mut Context<Self>, n: u8) -> u8 {
+        n
+    }
+
+    #[tell]
+    #[cfg(any())]
+    fn stop(&mut self, cx: &mut Context<Self>) {}
+
+    #[hook]
+    #[cfg(any())]
+    fn label(_: &QuietMsg) -> &'static str {
+        "never"
+    }
+}
+
+/// Its context and its hook exist in this configuration.
+struct Loud;
+
+#[treewarden::actor]
+impl Loud {
+    #[ask]
+    fn incarnation(&mut self, #[cfg(test)] cx: &mut Context<Self>) -> u64 {
+        cx.incarnation()
+    }
+
+    #[hook]
+    #[cfg(test)]
+    fn label(_: &LoudMsg) -> &'static str {
+        "loud"
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn context_and_label_can_depend_on_the_configuration() {
+    let system = System::new("test");
+    assert_eq!(QuietClient::from(system.spawn(Quiet)).echo(7).await, Ok(7));
+    let loud = LoudClient::from(system.spawn(Loud));
+    assert_eq!(loud.incarnation().await, Ok(1));
+
+    let echo = QuietMsg::Echo(7, Reply::from_fn(drop));
+    assert_eq!(Quiet::label(&echo), "Echo");
+}

@@ -20,12 +20,11 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         None => quote!(#runtime::Failure),
     };
     // The underscore avoids a warning about an unused parameter.
-    let takes_context = input.methods.iter().any(Method::takes_context);
+    let takes_context = input.methods.iter().any(Method::always_takes_context);
     let cx = local(if takes_context { "cx" } else { "_cx" });
     let msg = local("msg");
     let arms = input.methods.iter().map(|method| arm(method, names, &cx));
-    // A `label` hook of the user replaces the generated function.
-    let label = needs_label(input).then(|| label(input));
+    let label = label_unless_hooked(input);
     // With this span, unmet trait bounds are reported at the actor's name.
     let at = names.actor.span();
     let this = this(at);
@@ -86,7 +85,7 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     };
 
     let inputs = method.inputs.iter().map(|input| match input {
-        method::Input::Context => quote!(#cx),
+        method::Input::Context(cfgs) => quote!(#cfgs #cx),
         method::Input::Reply(_) => quote!(#reply),
         method::Input::Field { name, .. } => quote!(#name),
     });
@@ -113,8 +112,22 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     quote!(#cfgs #message::#variant #pattern => #body,)
 }
 
-fn needs_label(input: &Input) -> bool {
-    !input.hooks.iter().any(|hook| hook.sig.ident == "label")
+/// Generates `Actor::label` for the configurations in which no hook of the user replaces it.
+fn label_unless_hooked(input: &Input) -> Option<TokenStream> {
+    let mut unless_hooked = TokenStream::new();
+    for hook in input.hooks.iter().filter(|hook| hook.sig.ident == "label") {
+        let cfgs = hook.attrs.iter().filter(|a| a.path().is_ident("cfg"));
+        let lists = cfgs.filter_map(|cfg| cfg.meta.require_list().ok());
+        let conditions: Vec<_> = lists.map(|list| &list.tokens).collect();
+        if conditions.is_empty() {
+            return None;
+        }
+        // Each condition has its own `all`, because it can end with a comma.
+        unless_hooked.extend(quote!(#[cfg(not(all(#(all(#conditions)),*)))]));
+    }
+
+    let label = label(input);
+    Some(quote!(#unless_hooked #label))
 }
 
 /// Generates `Actor::label`, which returns the name of a message's variant.
