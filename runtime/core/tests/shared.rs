@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use treewarden_runtime::{
-    Access, ActorRef, AskError, Context, ExitReason, Failure, Reply, Shared, SharedState, System,
+    Access, ActorRef, AskError, Context, ExitReason, Failure, Mailbox, Reply, Shared, SharedState,
+    SpawnOptions, System,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -24,6 +25,8 @@ enum Get {
     Value(Reply<u64>),
     Fail(Reply<u64>),
     Hang,
+    /// Tells its own actor to add one, as a cache stores what it has fetched.
+    Store(Numbers),
 }
 
 struct Add(u64);
@@ -42,6 +45,7 @@ impl SharedState for Number {
             Get::Value(reply) => reply.send(self.value),
             Get::Fail(_reply) => return Err(Failure::msg("told to")),
             Get::Hang => sleep(3600 * SECOND).await,
+            Get::Store(myself) => myself.tell(Access::Write(Add(1))).await?,
         }
         Ok(())
     }
@@ -133,4 +137,20 @@ async fn failure_drops_the_other_reads() {
     assert!(failed.is_err());
     assert_eq!(number.closed().await.to_string(), "failed: told to");
     assert_eq!(began.elapsed(), SECOND);
+}
+
+#[tokio::test(start_paused = true)]
+async fn reads_that_tell_their_own_full_mailbox_do_not_deadlock() {
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
+    let shared = Shared::new(Number::default()).reads_max(2);
+    let number = System::new("test").spawn_with(options, shared).unwrap();
+
+    let stores = async {
+        for _ in 0..10 {
+            let store = Access::Read(Get::Store(number.clone()));
+            number.tell(store).await.expect("it runs");
+        }
+        while number.ask(|reply| Access::Read(Get::Value(reply))).await != Ok(10) {}
+    };
+    timeout(100 * SECOND, stores).await.expect("no deadlock");
 }

@@ -7,12 +7,18 @@
 //! The state has no lock. A semaphore counts the reads, and holding all its permits guarantees
 //! exclusive access.
 
-use std::{any::type_name, fmt, future::Future, sync::Arc};
+use std::{
+    any::type_name,
+    fmt,
+    future::{Future, poll_fn},
+    pin::pin,
+    sync::Arc,
+};
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::{
-    actor::{Actor, context::Context},
+    actor::{Actor, context::Context, deadlock::Target},
     failure::{Failure, exit::ExitReason},
 };
 
@@ -151,16 +157,24 @@ impl<S: SharedState> Shared<S> {
         self
     }
 
-    async fn begin_read(&self) -> Reading<S> {
+    /// Takes `count` permits, and waits for reads to end if too few are free.
+    async fn permits(&self, count: u32, cx: &mut Context<Self>) -> OwnedSemaphorePermit {
+        match self.reads.clone().try_acquire_many_owned(count) {
+            Ok(permits) => permits,
+            Err(_) => Box::pin(wait_for_reads(self.reads.clone(), count, cx.cell.clone())).await,
+        }
+    }
+
+    async fn begin_read(&self, cx: &mut Context<Self>) -> Reading<S> {
         Reading {
             state: self.state.clone(),
-            _permit: permits(&self.reads, 1).await,
+            _permit: self.permits(1, cx).await,
         }
     }
 
     /// Waits until all reads have ended, and returns the state exclusively.
-    async fn alone(&mut self) -> (&mut S, OwnedSemaphorePermit) {
-        let all = permits(&self.reads, self.reads_max).await;
+    async fn alone(&mut self, cx: &mut Context<Self>) -> (&mut S, OwnedSemaphorePermit) {
+        let all = self.permits(self.reads_max, cx).await;
         let state = Arc::get_mut(&mut self.state);
         (
             state.expect("holding all permits gives exclusive access"),
@@ -169,9 +183,30 @@ impl<S: SharedState> Shared<S> {
     }
 }
 
-async fn permits(reads: &Arc<Semaphore>, count: u32) -> OwnedSemaphorePermit {
-    let permits = reads.clone().acquire_many_owned(count).await;
-    permits.expect("it is never closed")
+/// Waits for `count` permits. The reads that hold them may be waiting for their own actor, so the
+/// deadlock detector must see this as a wait for the actor's tasks.
+async fn wait_for_reads(
+    reads: Arc<Semaphore>,
+    count: u32,
+    actor: Arc<dyn Target>,
+) -> OwnedSemaphorePermit {
+    let mut acquiring = pin!(reads.acquire_many_owned(count));
+    let mut reporting = pin!(async {
+        let tasks = actor.core().tasks();
+        loop {
+            let running = tasks.running();
+            tasks.clone().wait_below(running, actor.clone()).await;
+        }
+    });
+
+    let permits = poll_fn(|cx| {
+        let polled = acquiring.as_mut().poll(cx);
+        if polled.is_pending() {
+            let _ = reporting.as_mut().poll(cx);
+        }
+        polled
+    });
+    permits.await.expect("it is never closed")
 }
 
 /// A running read. The field order releases the state before the permit.
@@ -194,14 +229,14 @@ impl<S: SharedState> Actor for Shared<S> {
 
     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
         cx.set_tasks_max((self.reads_max + OTHER_TASKS_MAX) as usize);
-        let (state, _all) = self.alone().await;
+        let (state, _all) = self.alone(cx).await;
         state.started(cx).await.map_err(Into::into)
     }
 
     async fn handle(&mut self, message: Self::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         match message {
             Access::Read(message) => {
-                let reading = self.begin_read().await;
+                let reading = self.begin_read(cx).await;
                 let failure = cx.failure_handle();
                 let read = async move {
                     if let Err(error) = reading.handle(message).await {
@@ -212,7 +247,7 @@ impl<S: SharedState> Actor for Shared<S> {
                 Ok(())
             }
             Access::Write(message) => {
-                let (state, _all) = self.alone().await;
+                let (state, _all) = self.alone(cx).await;
                 state.write(message, cx).await.map_err(Into::into)
             }
         }
@@ -223,7 +258,7 @@ impl<S: SharedState> Actor for Shared<S> {
         if !reason.is_orderly() && Arc::strong_count(&self.state) > 1 {
             cx.cell.core.end_resources();
         }
-        let (state, _all) = self.alone().await;
+        let (state, _all) = self.alone(cx).await;
         state.stopped(reason, cx).await;
     }
 
