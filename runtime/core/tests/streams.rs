@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context as TaskContext, Poll};
 
 use futures_util::{SinkExt, Stream, StreamExt, stream};
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::{Notify, mpsc, oneshot};
 use treewarden_runtime::host::{HostSpec, Life, Observer};
 use treewarden_runtime::{
-    Actor, AddressState, Attachment, Context, DeadLetterReason, Failure, Init, Mailbox, Overflow,
-    Recipient, SpawnOptions, System, TellError, of_receiver,
+    Actor, ActorRef, AddressState, Attachment, Context, DeadLetterReason, Failure, Init, Mailbox,
+    Overflow, Recipient, Shedding, SpawnOptions, System, TellError, of_receiver,
 };
 
 type Attach = Box<dyn FnOnce(&mut Context<Pool>) -> Attachment + Send>;
@@ -164,14 +164,85 @@ async fn items_that_a_mailbox_refuses_or_drops_are_dead_letters() {
         settle().await;
         gate.notify_one();
         settle().await;
-        // Two items fit behind the `Wait` message. Three items and the end marker do not.
-        assert_eq!(taken(&log), "1 2", "{overflow:?}");
+        // Two items fit behind the `Wait` message, and three do not. The end needs no capacity.
+        assert_eq!(taken(&log), "1 2 end", "{overflow:?}");
         assert_eq!(
             system.dead_letters().count(DeadLetterReason::DroppedNewest),
-            4,
+            3,
             "{overflow:?}"
         );
     }
+}
+
+/// Spawns an actor that attaches the items 1 to 3, and then waits for the returned gate.
+async fn attached_and_waiting(
+    mailbox: Mailbox,
+    log: &Log,
+) -> (ActorRef<Msg>, Attachment, Arc<Notify>) {
+    let options = SpawnOptions::new().mailbox(mailbox);
+    let pool = System::new("test").spawn_with(options, Pool::new(log));
+    let pool = pool.expect("no name to clash");
+
+    let (sender, attachment) = oneshot::channel();
+    let attach: Attach = Box::new(|cx| {
+        let attachment = cx.attach(stream::iter(1..=3), |item| item.map_or(Msg::End, Msg::Item));
+        sender.send(attachment.clone()).unwrap();
+        attachment
+    });
+    let gate = Arc::new(Notify::new());
+    pool.tell(Msg::Attach(attach)).await.unwrap();
+    pool.tell(Msg::Wait(gate.clone())).await.unwrap();
+    settle().await;
+    (pool, attachment.await.unwrap(), gate)
+}
+
+#[tokio::test(start_paused = true)]
+async fn end_of_a_stream_follows_its_items_under_every_policy() {
+    let full = || Mailbox::bounded(3);
+    let by_kind = |message: &Msg| matches!(message, Msg::End);
+    for mailbox in [
+        full(),
+        full().overflow(Overflow::DropOldest),
+        full().shed(Shedding::codel()),
+        full().shed(Shedding::adaptive()),
+        full().fair_by(|_: &Msg| ()),
+        Mailbox::default().fair_by(by_kind),
+    ] {
+        let log = Log::default();
+        let (_pool, _, gate) = attached_and_waiting(mailbox.clone(), &log).await;
+        gate.notify_one();
+        settle().await;
+        assert_eq!(taken(&log), "1 2 3 end", "{mailbox:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn detach_keeps_the_item_that_waits_for_capacity() {
+    let log = Log::default();
+    let (_pool, attachment, gate) = attached_and_waiting(Mailbox::bounded(2), &log).await;
+    attachment.detach();
+    settle().await;
+    gate.notify_one();
+    settle().await;
+    assert_eq!(taken(&log), "1 2 3");
+}
+
+#[tokio::test(start_paused = true)]
+async fn detach_keeps_the_item_that_has_used_up_the_budget_of_its_task() {
+    let log = Log::default();
+    let pool = System::new("test").spawn(Pool::new(&log));
+    let myself = pool.clone();
+    let item = stream::poll_fn(move |cx| {
+        while let Poll::Ready(unit) = tokio::task::coop::poll_proceed(cx) {
+            unit.made_progress();
+        }
+        assert!(myself.try_tell(Msg::Detach).is_ok());
+        Poll::Ready(Some(1))
+    });
+    let items = item.take(1).chain(stream::pending());
+    pool.tell(attach(items)).await.unwrap();
+    settle().await;
+    assert_eq!(taken(&log), "1");
 }
 
 #[tokio::test(start_paused = true)]
@@ -258,6 +329,17 @@ async fn sink_waits_for_capacity_and_returns_rejected_items() {
     pool.closed().await;
     let error = sink.send(6_u64).await.unwrap_err();
     assert!(matches!(error, TellError::Gone(Msg::Item(6))), "{error}");
+}
+
+#[tokio::test]
+async fn sink_with_capacity_yields_to_other_tasks() {
+    let log = Log::default();
+    let options = SpawnOptions::new().mailbox(Mailbox::unbounded());
+    let pool = System::new("test").spawn_with(options, Pool::new(&log));
+    let mut sink = pool.expect("no name to clash").sink(Msg::Item);
+    let mut items = stream::iter(0..1000).map(Ok);
+    sink.send_all(&mut items).await.unwrap();
+    assert!(taken(&log).starts_with("0 1 2"), "the actor has not run");
 }
 
 #[tokio::test(start_paused = true)]

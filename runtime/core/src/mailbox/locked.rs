@@ -374,6 +374,13 @@ impl<T> Locked<T> {
         lock(&self.state).queue.len()
     }
 
+    pub(super) fn serves_reserved_first(&self) -> bool {
+        match lock(&self.state).queue {
+            QueueDiscipline::Arrival(_) | QueueDiscipline::Codel(_) => false,
+            QueueDiscipline::Adaptive(_) | QueueDiscipline::Fair(_) => true,
+        }
+    }
+
     pub(super) fn consume(&self) -> Option<LockedConsumer<'_, T>> {
         let claimed = self.claim.take()?;
         Some(LockedConsumer {

@@ -270,6 +270,14 @@ impl<T> Queue<T> {
         }
     }
 
+    /// Returns whether a message in a [reserved slot](Self::force_push) overtakes queued messages.
+    pub(crate) fn serves_reserved_first(&self) -> bool {
+        match &self.kind {
+            Kind::Fifo { .. } => false,
+            Kind::Locked(locked) => locked.serves_reserved_first(),
+        }
+    }
+
     /// Whether nothing is queued. It can have changed when this returns.
     pub(crate) fn is_empty(&self) -> bool {
         self.len() == 0

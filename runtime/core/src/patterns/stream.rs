@@ -13,16 +13,20 @@ use std::task::{Context as TaskContext, Poll};
 
 use futures_core::Stream;
 use futures_sink::Sink;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::task::coop::consume_budget;
 
 use crate::actor::Actor;
+use crate::actor::cell::poll_budget::YieldNow;
 use crate::actor::context::Context;
 use crate::actor::reference::ActorRef;
 use crate::actor::tasks::owned::OwnedTask;
+use crate::actor::tell::Tell;
 use crate::base::dead_letter_reason::DeadLetterReason;
 use crate::failure::panics::{self, Contained};
-use crate::message::envelope::{Envelope, MessageContext, ReservationGuard};
+use crate::mailbox::Rejected;
+use crate::message::coop;
+use crate::message::envelope::{Envelope, MessageContext, Reservation, ReservationGuard};
 use crate::message::error::TellError;
 
 impl<A: Actor> Context<A> {
@@ -31,9 +35,11 @@ impl<A: Actor> Context<A> {
     ///
     /// A full mailbox applies backpressure to the stream if its overflow policy lets senders wait.
     /// Under another policy, an item that does not fit becomes a dead letter, as does an item for
-    /// an actor that is stopped or gone. The stream is dropped when the incarnation ends; what it
-    /// has put into the mailbox by then is not handled by the next one. A stream that panics has
-    /// ended.
+    /// an actor that is stopped or gone. The message for the end needs no capacity, is never shed,
+    /// and comes after the items.
+    ///
+    /// The stream is dropped when the incarnation ends; what it has put into the mailbox by then is
+    /// not handled by the next one. A stream that panics has ended.
     ///
     /// ```
     /// # use treewarden_runtime::{Actor, Context, Failure, System, of_receiver};
@@ -111,7 +117,8 @@ pub struct Attachment {
 }
 
 impl Attachment {
-    /// Drops the stream. Queued items are still handled, and no end-of-stream message is sent.
+    /// Drops the stream, and sends no message for its end. The items that were already read are
+    /// still handled, including one that waits for capacity.
     pub fn detach(&self) {
         self.attached.abort();
     }
@@ -142,26 +149,20 @@ async fn flow<M, S>(
     M: Send + 'static,
     S: Stream,
 {
-    loop {
-        // A panic of the stream only ends the stream, and the actor gets the usual end message. A
-        // panic of `message` fails the actor, because there is no message to send.
-        let item = poll_fn(|cx| {
-            match panics::contain(|| stream.as_mut().poll_next(cx)) {
-                Ok(polled) => polled,
-                Err(_) => {
-                    tracing::error!(path = %to.path(), "a stream attached to this actor panicked; it has ended");
-                    Poll::Ready(None)
-                }
-            }
-        })
-        .await;
-        // Yield cooperatively, because the stream and the mailbox may both always be ready.
-        consume_budget().await;
+    let (_on_drop, items_have_left) = oneshot::channel();
+    let items: Arc<dyn Reservation> = Arc::new(Items {
+        incarnation: attached.incarnation(),
+        _on_drop,
+    });
 
-        // The reservation ties the message to this incarnation, so that its successor discards it.
+    let end = loop {
+        // Yield cooperatively, because the stream and the mailbox may both always be ready. A detach
+        // can end this task at any yield, so the task holds no item here.
+        consume_budget().await;
+        let item = next_item(stream.as_mut(), to).await;
         let is_end = item.is_none();
-        let mut context = MessageContext::new();
-        context.reservation = Some(ReservationGuard(attached.clone()));
+
+        // A panic of `message` fails the actor, because there is no message to send.
         let message = match catch_unwind(AssertUnwindSafe(|| message(item))) {
             Ok(message) => message,
             Err(payload) => {
@@ -170,25 +171,119 @@ async fn flow<M, S>(
                 return to.cell.fail_by_panic(attached.incarnation(), place, &panic);
             }
         };
-
-        let told = to.tell_with(message, context).await;
-        // A rejected message has no sender to return to, so it becomes a dead letter.
-        let (unsent, reason) = match told {
-            Ok(()) if is_end => return,
-            Ok(()) => continue,
-            Err(TellError::Full(unsent) | TellError::TooHeavy(unsent)) => {
-                (unsent, DeadLetterReason::DroppedNewest)
-            }
-            Err(TellError::Stopped(unsent)) => (unsent, DeadLetterReason::Stopped),
-            Err(TellError::Gone(unsent)) => (unsent, DeadLetterReason::Gone),
-        };
+        if is_end {
+            break message;
+        }
 
         // A full mailbox loses one item. A stopped actor ends the stream.
-        to.cell.discard(Envelope::bare(unsent), reason);
-        if is_end || reason != DeadLetterReason::DroppedNewest {
+        if let Err(error) = tell_item(to, message, &items).await
+            && discard(to, error) != DeadLetterReason::DroppedNewest
+        {
             return;
         }
+    };
+
+    // The end must not overtake the items, which a reserved slot would do in some mailboxes.
+    drop(items);
+    if to.cell.queue.serves_reserved_first() {
+        let _ = items_have_left.await;
     }
+    push_beyond_capacity(to, end, attached.clone());
+}
+
+/// Returns the next item. A stream that panics has ended.
+fn next_item<'a, M: Send + 'static, S: Stream>(
+    mut stream: Pin<&'a mut S>,
+    to: &'a ActorRef<M>,
+) -> impl Future<Output = Option<S::Item>> + 'a {
+    poll_fn(move |cx| {
+        panics::contain(|| stream.as_mut().poll_next(cx)).unwrap_or_else(|_| {
+            tracing::error!(path = %to.path(), "a stream attached to this actor panicked; it has ended");
+            Poll::Ready(None)
+        })
+    })
+}
+
+/// The reservation that the items of a stream share. It ties them to their incarnation, so that its
+/// successor discards them.
+struct Items {
+    incarnation: u64,
+    /// It is dropped when the stream has ended, and its last item has left the mailbox.
+    _on_drop: oneshot::Sender<()>,
+}
+
+impl Reservation for Items {
+    fn incarnation(&self) -> u64 {
+        self.incarnation
+    }
+
+    fn release(self: Arc<Self>) {}
+}
+
+fn context_of(reservation: Arc<dyn Reservation>) -> MessageContext {
+    let mut context = MessageContext::new();
+    context.reservation = Some(ReservationGuard(reservation));
+    context
+}
+
+/// Tells an item. It has already left its stream, so it is still queued if this future is dropped
+/// while it waits for capacity.
+async fn tell_item<M: Send + 'static>(
+    to: &ActorRef<M>,
+    message: M,
+    items: &Arc<dyn Reservation>,
+) -> Result<(), TellError<M>> {
+    struct Guard<'a, M: Send + 'static> {
+        to: &'a ActorRef<M>,
+        items: &'a Arc<dyn Reservation>,
+        tell: Option<Tell<'a, M>>,
+    }
+
+    impl<M: Send + 'static> Drop for Guard<'_, M> {
+        fn drop(&mut self) {
+            // A tell that has been rejected may yield before it returns its error.
+            let is_waiting = self.tell.as_ref().is_some_and(Tell::is_waiting);
+            match self.tell.take().and_then(Tell::cancel) {
+                Some(unsent) if is_waiting => {
+                    push_beyond_capacity(self.to, unsent, self.items.clone());
+                }
+                Some(unsent) => _ = discard(self.to, TellError::Full(unsent)),
+                None => {}
+            }
+        }
+    }
+
+    let mut guard = Guard {
+        to,
+        items,
+        tell: None,
+    };
+    let tell = to.tell_with(message, context_of(items.clone()));
+    guard.tell.insert(tell).await
+}
+
+/// Queues the last message of a stream, which no overflow policy may refuse, displace or shed.
+fn push_beyond_capacity<M: Send + 'static>(
+    to: &ActorRef<M>,
+    message: M,
+    reservation: Arc<dyn Reservation>,
+) {
+    let envelope = Envelope::with(message, context_of(reservation));
+    if let Err(envelope) = to.cell.queue.force_push(envelope) {
+        discard(to, to.cell.tell_error(Rejected::Closed(envelope)));
+    }
+}
+
+/// Makes a dead letter of a rejected message, which has no sender to return to.
+fn discard<M: Send + 'static>(to: &ActorRef<M>, error: TellError<M>) -> DeadLetterReason {
+    let reason = match error {
+        TellError::Full(_) | TellError::TooHeavy(_) => DeadLetterReason::DroppedNewest,
+        TellError::Stopped(_) => DeadLetterReason::Stopped,
+        TellError::Gone(_) => DeadLetterReason::Gone,
+    };
+    to.cell
+        .discard(Envelope::bare(error.into_message()), reason);
+    reason
 }
 
 /// The receiving end of a tokio channel as a stream. Dropping it closes the channel.
@@ -276,6 +371,14 @@ impl<M: Send + 'static, T, F: FnMut(T) -> M> Sink<T> for ActorSink<M, F> {
             Err(TellError::Full(message)) => {
                 let target = self.target.clone();
                 self.telling = Some(Box::pin(async move { target.tell(message).await }));
+                Ok(())
+            }
+            // A sink that never waits would keep the other tasks from its worker.
+            Ok(()) if coop::spend(1) && coop::must_yield() => {
+                self.telling = Some(Box::pin(async {
+                    YieldNow::default().await;
+                    Ok(())
+                }));
                 Ok(())
             }
             told => told,
