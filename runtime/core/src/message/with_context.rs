@@ -24,24 +24,36 @@ impl<F> Scoped<F> {
     pub(crate) fn new(context: Option<Arc<MessageContext>>, future: F) -> Self {
         Self { context, future }
     }
+
+    /// Like [`new`](Self::new), but the function that makes the future inherits the context too.
+    #[cfg(feature = "http")]
+    pub(crate) fn made_by(context: Arc<MessageContext>, make: impl FnOnce() -> F) -> Self {
+        let _restore = Restore::replacing(context.clone());
+        Self::new(Some(context), make())
+    }
 }
 
 impl<F: Future> Future for Scoped<F> {
     type Output = F::Output;
 
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
-        /// Restores the previous context, even if the future panics.
-        struct Restore(Option<Arc<MessageContext>>);
-        impl Drop for Restore {
-            fn drop(&mut self) {
-                scope::replace_inherited(self.0.take());
-            }
-        }
         let this = self.project();
-        let _restore = this
-            .context
-            .as_ref()
-            .map(|context| Restore(scope::replace_inherited(Some(context.clone()))));
+        let _restore = this.context.clone().map(Restore::replacing);
         this.future.poll(cx)
+    }
+}
+
+/// Restores the previous context, even after a panic.
+struct Restore(Option<Arc<MessageContext>>);
+
+impl Restore {
+    fn replacing(context: Arc<MessageContext>) -> Self {
+        Self(scope::replace_inherited(Some(context)))
+    }
+}
+
+impl Drop for Restore {
+    fn drop(&mut self) {
+        scope::replace_inherited(self.0.take());
     }
 }

@@ -120,8 +120,9 @@ pub(super) fn trace_state(headers: &HeaderMap) -> impl Iterator<Item = &str> {
 /// deadline (`grpc-timeout`), its criticality (`priority`) and its trace (`traceparent`). Without a
 /// current context, it does nothing.
 ///
-/// It replaces the priority and the trace that `headers` already has, so a proxy does not forward
-/// those of an untrusted client. It keeps a `grpc-timeout` that is shorter.
+/// It replaces the priority that `headers` already has, so a proxy does not forward that of an
+/// untrusted client. It also replaces the trace if the context has one. It keeps a `grpc-timeout`
+/// that is shorter.
 ///
 /// The layer of this module reads these headers, for both gRPC and plain HTTP requests.
 pub fn outgoing_headers(headers: &mut HeaderMap) {

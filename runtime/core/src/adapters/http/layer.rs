@@ -173,7 +173,7 @@ where
         let unready = self.unready.take();
         let is_grpc = headers::is_grpc(request.headers());
         let handled = (unready.is_none() && !is_late)
-            .then(|| Scoped::new(Some(context.into()), self.inner.call(request)));
+            .then(|| Scoped::made_by(context.into(), || self.inner.call(request)));
         Answering {
             handled,
             cut_off: deadline.and_then(|at| at.checked_add(self.settings.grace)),
