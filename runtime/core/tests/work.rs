@@ -614,3 +614,41 @@ fn under_many_threads_every_item_is_done_or_lost_once() {
         assert_eq!((counts.waiting, counts.held), (0, 0));
     });
 }
+
+#[tokio::test(start_paused = true)]
+async fn pull_has_no_effect_while_an_item_is_in_the_mailbox() {
+    let queue = WorkQueue::new(8);
+    let worker = system().spawn(Worker {
+        name: "a",
+        queue: queue.clone(),
+        log: Log::default(),
+    });
+    worker.tell(Msg::Busy(SECOND)).await.unwrap();
+    worker.tell(Msg::Pull).await.unwrap();
+    worker.tell(Msg::Busy(SECOND)).await.unwrap();
+    settle().await;
+    for n in 0..3 {
+        queue.push(Job::Note(n)).await.unwrap();
+    }
+
+    sleep(SECOND + SECOND / 2).await;
+    assert_eq!((queue.counts().held, queue.counts().waiting), (1, 2));
+    sleep(SECOND).await;
+    assert_eq!(queue.counts().done, 3);
+}
+
+#[tokio::test]
+async fn task_that_keeps_returning_an_item_lets_another_take_it() {
+    let queue = WorkQueue::new(1);
+    queue.push(()).await.unwrap();
+    queue.close();
+    let other = queue.clone();
+    tokio::spawn(async move { other.next().await.unwrap().done() });
+
+    let mut returns = 0;
+    while let Some(work) = queue.next().await {
+        work.give_back();
+        returns += 1;
+        assert!(returns < 1000, "the other task has not run");
+    }
+}

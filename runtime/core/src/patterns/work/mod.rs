@@ -24,7 +24,10 @@ use std::{
     task::{Poll, Waker, ready},
 };
 
-use tokio::sync::{Notify, Semaphore, TryAcquireError};
+use tokio::{
+    sync::{Notify, Semaphore, TryAcquireError},
+    task::coop::consume_budget,
+};
 use treewarden_base::sync::MutexExt;
 
 use self::held::Unopened;
@@ -120,6 +123,8 @@ struct State<T> {
     items: VecDeque<Item<T>>,
     /// Actors that wait for an item, longest-waiting first.
     pulls: InsertionMap<WorkerId, Arc<dyn Pull<T>>>,
+    /// The actors in `pulls`, and those whose item is still in their mailbox.
+    pulling: InsertionMap<WorkerId, ()>,
     /// The running actors that have ever pulled. A producer that waits for capacity waits for them.
     workers: InsertionMap<WorkerId, Weak<dyn Target>>,
     has_task_workers: bool,
@@ -194,6 +199,7 @@ impl<T: Send + 'static> WorkQueueBuilder<T> {
                 state: Mutex::new(State {
                     items: VecDeque::new(),
                     pulls: InsertionMap::default(),
+                    pulling: InsertionMap::default(),
                     workers: InsertionMap::default(),
                     has_task_workers: false,
                     held: 0,
@@ -341,6 +347,9 @@ impl<T: Send + 'static> WorkQueue<T> {
     ///
     /// Cancel safe: an item is taken only by a call that returns it.
     pub async fn next(&self) -> Option<Work<T>> {
+        // A worker that always finds an item would keep the other tasks from its thread.
+        consume_budget().await;
+
         let inner = &self.inner;
         loop {
             let available = inner.available.notified();

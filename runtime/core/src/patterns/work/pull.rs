@@ -36,9 +36,10 @@ impl<T: Send + 'static> WorkQueue<T> {
     /// Requests one item for an actor. The item arrives as the message that `message` creates. Call
     /// this when the worker starts, and again whenever it is free.
     ///
-    /// An actor has at most one pending pull, and pulling again before the item arrives has no
-    /// effect. The pull ends with the incarnation, and an item that is still in the mailbox then
-    /// returns to the queue. `message` must not block, and must put the item into its message.
+    /// An actor has at most one pending pull, and pulling again before the item has reached its
+    /// handler has no effect. The pull ends with the incarnation, and an item that is still in the
+    /// mailbox then returns to the queue. `message` must not block, and must put the item into its
+    /// message.
     pub fn pull<A: Actor>(
         &self,
         cx: &Context<A>,
@@ -65,9 +66,10 @@ impl<T: Send + 'static> WorkQueue<T> {
         // A worker has at most one pending request, which ends with its incarnation.
         {
             let mut state = self.inner.state.locked();
-            if state.pulls.contains(worker) {
+            if state.pulling.contains(worker) {
                 return;
             }
+            state.pulling.add(worker, || ());
             let key = cx.cell.core.own(pull.clone());
             pull.state.locked().resource_key = Some(key);
             state.pulls.add(worker, || pull);
@@ -159,7 +161,14 @@ impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
             state.in_mailbox = None;
             state.resource_key.take()
         };
-        if let (Some(owner), Some(key)) = (self.owner.upgrade(), resource_key) {
+        let Some(key) = resource_key else {
+            return;
+        };
+
+        if let Some(queue) = self.queue.upgrade() {
+            queue.state.locked().pulling.remove(self.worker);
+        }
+        if let Some(owner) = self.owner.upgrade() {
             drop(owner.core.disown(key, &*self));
         }
     }
@@ -175,7 +184,11 @@ impl<M: Send + 'static, T: Send + 'static> Resource for ActorPull<M, T> {
         drop(make);
         if let Some(queue) = self.queue.upgrade() {
             // Dropped after the lock.
-            let withdrawn = queue.state.locked().pulls.remove(self.worker);
+            let withdrawn = {
+                let mut state = queue.state.locked();
+                state.pulling.remove(self.worker);
+                state.pulls.remove(self.worker)
+            };
             drop(withdrawn);
 
             // Only the next incarnation discards the message, and it may never manage to start.
