@@ -369,3 +369,41 @@ async fn an_ask_in_a_handler_gives_up_at_the_inherited_deadline() {
     assert_eq!(answer.await.unwrap(), Ok(Err(AskError::Timeout)));
     assert_eq!(begin.elapsed(), Duration::from_millis(500));
 }
+
+#[tokio::test(start_paused = true)]
+async fn congestion_ends_when_its_queue_has_been_emptied() {
+    let mailbox = Mailbox::bounded(100).shed(Shedding::adaptive());
+    let (actor, log, release) = suspended(&system(), mailbox).await;
+    let critical = |message| actor.try_tell_with(message, of(Criticality::Critical));
+
+    // The first message is shed, and the second one leaves the congested queue empty.
+    critical(Msg::Note(1)).unwrap();
+    tokio::time::sleep(Duration::from_millis(200)).await;
+    critical(Msg::Wait(release.clone())).unwrap();
+    tokio::time::sleep(Duration::from_millis(10)).await;
+    release.notify_one();
+    tokio::time::sleep(Duration::from_secs(60)).await;
+    assert_eq!(log.take(), ["waited", "waiting"]);
+
+    critical(Msg::Note(2)).unwrap();
+    critical(Msg::Note(3)).unwrap();
+    actor.try_tell(Msg::Note(4)).unwrap();
+    tokio::time::sleep(Duration::from_millis(60)).await;
+    release.notify_one();
+    tokio::time::sleep(Duration::from_millis(1)).await;
+    assert_eq!(log.take(), ["waited", "note 2", "note 3", "note 4"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn large_weight_limit_does_not_lengthen_the_turn_of_a_key() {
+    let mailbox = Mailbox::bounded(1000)
+        .weigh(64 << 20, |_: &Msg| 100)
+        .fair_by(|message: &Msg| matches!(message, Msg::Note(0)));
+    let (actor, log, release) = suspended(&system(), mailbox).await;
+    for n in (1..=500).chain([0]) {
+        actor.try_tell(Msg::Note(n)).unwrap();
+    }
+    release.notify_one();
+    tokio::time::sleep(Duration::from_millis(1)).await;
+    assert_eq!(log.lines()[..4], ["waited", "note 1", "note 0", "note 2"]);
+}

@@ -162,9 +162,9 @@ impl Mailbox {
     /// The mailbox is full when the next message would raise the total above `weight_bytes_max`. A
     /// single message that exceeds this limit can never be queued and is refused.
     ///
-    /// `weigh` is called once for each message, on the sender's thread with no lock held. It should
-    /// count the message's heap memory. `M` must be the actor's message type, or spawning the actor
-    /// fails. Such a mailbox uses a lock-based queue.
+    /// `weigh` is called for each message on the sender's thread with no lock held, and again if
+    /// the sender has to wait. It should count the message's heap memory. `M` must be the actor's
+    /// message type, or spawning the actor fails. Such a mailbox uses a lock-based queue.
     #[must_use]
     pub fn weigh<M: 'static>(
         mut self,

@@ -32,7 +32,10 @@ pub(super) struct FairQueue {
     turn_has_begun: bool,
     /// The total cost and the key of each queue. The last entry is the longest queue.
     by_cost: BTreeSet<(usize, u64)>,
+    /// The largest cost of a message since the queue was last empty, up to `quantum_max`. A larger
+    /// quantum would only lengthen the turn of a key with many small messages.
     quantum: usize,
+    quantum_max: usize,
     len: usize,
     weight_bytes: usize,
 }
@@ -44,8 +47,8 @@ struct KeyQueue {
     left_to_spend: usize,
 }
 
-/// The quantum is the mailbox's weight limit divided by this number, so even the heaviest message
-/// waits for at most this many rounds.
+/// The largest quantum is the mailbox's weight limit divided by this number, so even the heaviest
+/// message waits for at most this many rounds.
 const TURNS_FOR_THE_HEAVIEST: usize = 64;
 
 fn cost_of(message: &Weighed) -> usize {
@@ -61,7 +64,8 @@ impl FairQueue {
             round: VecDeque::new(),
             turn_has_begun: false,
             by_cost: BTreeSet::new(),
-            quantum: weight_bytes_max.map_or(1, |max| (max / TURNS_FOR_THE_HEAVIEST).max(1)),
+            quantum: 1,
+            quantum_max: weight_bytes_max.map_or(1, |max| (max / TURNS_FOR_THE_HEAVIEST).max(1)),
             len: 0,
             weight_bytes: 0,
         }
@@ -74,6 +78,9 @@ impl FairQueue {
     pub(super) fn push(&mut self, message: Weighed, key: u64) {
         let cost = cost_of(&message);
         let weight_bytes = message.weight_bytes;
+        let earlier = if self.len == 0 { 1 } else { self.quantum };
+        self.quantum = earlier.max(cost).min(self.quantum_max);
+
         let round = &mut self.round;
         let queue = self.queues.entry(key).or_insert_with(|| {
             round.push_back(key);

@@ -94,6 +94,10 @@ impl AdaptiveQueue {
         criticality: Criticality,
     ) {
         let class = &mut self.classes[criticality as usize];
+        // The last check was before the dequeue that emptied this queue.
+        if class.waiting.is_empty() {
+            class.standing.look(since, None);
+        }
         class.weight_bytes += message.weight_bytes;
         class.waiting.push_back((message, since));
     }
