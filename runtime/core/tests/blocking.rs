@@ -8,7 +8,8 @@ use tokio::sync::Notify;
 use tokio::task::{block_in_place, spawn_blocking};
 use treewarden_runtime::{
     Actor, ActorRef, AskError, BlockingAskError, BlockingTellError, Context, DeadLetterReason,
-    Failure, Mailbox, MessageContext, Reply, Router, Routing, SpawnOptions, System, TellError,
+    Ejection, Failure, Mailbox, MessageContext, Reply, Router, Routing, SpawnOptions, System,
+    TellError,
 };
 
 use crate::common::{Msg, Puppet};
@@ -186,5 +187,19 @@ fn blocking_ask_gives_up_at_an_earlier_deadline() {
         let answer = ask.blocking(LONG);
         assert_eq!(answer, Err(BlockingAskError::Failed(AskError::Timeout)));
         assert!(began.elapsed() < LONG);
+    }
+}
+
+#[test]
+fn blocking_ask_without_time_does_not_eject_its_worker() {
+    for (timeout, is_ejected) in [(Duration::ZERO, false), (SHORT, true)] {
+        let (_runtime, actor) = idle_runtime();
+        let ejection = Ejection::after(1).share_max(1.0);
+        let router = Router::builder(Routing::RoundRobin).eject(ejection).build();
+        router.add(actor);
+
+        let asked = router.blocking_ask(Msg::Total, timeout);
+        assert_eq!(asked, Err(BlockingAskError::Failed(AskError::Timeout)));
+        assert_eq!(router.workers()[0].is_ejected, is_ejected, "{timeout:?}");
     }
 }

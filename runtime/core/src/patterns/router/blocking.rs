@@ -10,11 +10,14 @@ use super::{
     balancer::{Routes, note},
     hash_of,
     send::{Tried, Unrouted, queue},
-    target::{InFlight, Outcome, Target},
+    target::{AskTerms, InFlight, Outcome, Target},
 };
 use crate::{
     actor::blocking::{BlockingAskError, BlockingTellError, is_async_context},
-    message::{error::TellError, reply::Reply},
+    message::{
+        error::{AskError, TellError},
+        reply::Reply,
+    },
 };
 
 impl<M: Send + 'static> Router<M> {
@@ -128,8 +131,12 @@ impl<M: Send + 'static> Router<M> {
 
         // The call counts toward the worker's load and its ejection, like any other ask.
         let mut in_flight = InFlight::new(worker.measured(), balancer.decay());
+        let mut terms = AskTerms::default();
+        terms.timeout(timeout);
+        let is_impatient = balancer.impatient_deadline(&terms).is_some();
         let answer = worker.reference.blocking_ask(question, timeout);
         in_flight.outcome = match &answer {
+            Err(BlockingAskError::Failed(AskError::Timeout)) if is_impatient => Outcome::Dropped,
             Err(BlockingAskError::Failed(error)) => Outcome::of(error),
             _ => Outcome::Answered,
         };

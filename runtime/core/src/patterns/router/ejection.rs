@@ -53,7 +53,7 @@ impl Ejection {
     }
 
     /// Sets the length of the first ejection, and the maximum length. The length is reset when a
-    /// worker has been back for as long as its last ejection.
+    /// worker succeeds after it has been back for as long as its last ejection.
     #[must_use]
     pub fn lasting(mut self, base: Duration, longest: Duration) -> Self {
         self.base = base;
