@@ -35,6 +35,8 @@ enum Msg {
     Panic,
     AskRouter(Router<Msg>, Reply<Vec<Result<u64, RoutedAskError>>>),
     GatherFirst(Router<Msg>, Reply<Option<Vec<u64>>>),
+    /// Tells `Count` through the router this many times, and replies how many were queued.
+    TellRouter(Router<Msg>, usize, Reply<usize>),
 }
 
 impl Clone for Msg {
@@ -78,6 +80,13 @@ impl Actor for Worker {
                     answers.push(router.ask(Msg::Who).await);
                 }
                 reply.send(answers);
+            }
+            Msg::TellRouter(router, times, reply) => {
+                let mut queued = 0;
+                for _ in 0..times {
+                    queued += usize::from(router.tell(Msg::Count).await.is_ok());
+                }
+                reply.send(queued);
             }
             Msg::GatherFirst(router, reply) => {
                 let gathered = router.gather(Msg::Who).first().await;
@@ -830,4 +839,23 @@ async fn failing_worker_is_used_if_no_other_is_available() {
         let gathered = pool.router.gather(Msg::Who).first().await;
         assert_eq!(gathered.unwrap().answers, [0]);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn worker_that_tells_its_full_router_waits_at_another_worker() {
+    let mut pool = Pool::empty(Router::new(Routing::LeastLoaded));
+    for capacity in [1, 4] {
+        pool.add(Duration::ZERO, Mailbox::bounded(capacity));
+    }
+    let router = pool.router.clone();
+    let queued = pool.workers[0].ask(|reply| Msg::TellRouter(router, 20, reply));
+    assert_eq!(soon(queued).await, Ok(20));
+}
+
+#[tokio::test(start_paused = true)]
+async fn quorum_above_the_number_of_workers_names_that_cause() {
+    let pool = Pool::of(2, Router::new(Routing::RoundRobin)).await;
+    let error = pool.router.gather(Msg::Who).quorum(3).await.unwrap_err();
+    let expected = "0 answers of 3 needed; there are not enough workers";
+    assert_eq!(error.to_string(), expected);
 }

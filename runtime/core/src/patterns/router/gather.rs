@@ -135,7 +135,8 @@ impl<T, W: fmt::Display, E: fmt::Display> fmt::Display for TooFew<T, W, E> {
                 "; {} did not reply, and the first was {who}: {error}",
                 counted(failures.len() as u64, "worker", "workers")
             ),
-            None => f.write_str("; there are no workers"),
+            None if self.needed == 0 => f.write_str("; there are no workers"),
+            None => f.write_str("; there are not enough workers"),
         }
     }
 }

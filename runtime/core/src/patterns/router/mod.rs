@@ -218,8 +218,8 @@ impl<M: Send + 'static> Router<M> {
         drop((gone, copy));
     }
 
-    /// Removes a worker, or returns `None` if it is not in the router. The worker receives no more
-    /// messages through this router, and keeps those already queued.
+    /// Removes a worker, or returns `None` if it is not in the router. The router no longer
+    /// chooses it. It keeps the messages that are queued, or that already wait for its capacity.
     pub fn remove(&self, worker: &ActorRef<M>) -> Option<Leaving<M>> {
         let mut roster = self.roster();
         let removed = roster.all.remove(worker.cell.address())?;

@@ -158,7 +158,9 @@ pub(super) fn queue<R: Routes>(
             Ok(()) => return Tried::Queued,
             Err(Refusal::Full(unsent)) => {
                 message = unsent;
-                first_full = first_full.or(Some(index));
+                // A worker that sends through its own router cannot wait for itself.
+                let can_wait_at = |first: &usize| !targets[*first].is_current();
+                first_full = first_full.filter(can_wait_at).or(Some(index));
                 if key.is_some() {
                     break;
                 }
