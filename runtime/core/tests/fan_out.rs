@@ -1,17 +1,21 @@
 //! A message for thousands of subscribers or workers: its slices, its order and its cancellation.
 
+use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
+use std::task::Poll;
 use std::time::Duration;
 
 use futures_util::{FutureExt, future::BoxFuture, poll};
 use treewarden_runtime::{
-    Actor, Context, Deliver, Ejection, Failure, Recipient, RecipientTell, Router, Routing,
-    SlowSubscriber, System, TellError, Topic, WorkerLoad,
+    Actor, Context, DeadLetterReason, Deliver, Ejection, Failure, Recipient, RecipientTell, Router,
+    Routing, SlowSubscriber, System, TellError, Topic, WorkerLoad,
 };
 
 const SUBSCRIBERS: usize = 5000;
+/// The most subscribers on which one poll may work.
+const SLICE_MAX: usize = 1024;
 /// A message whose delivery panics.
 const POISON: char = '!';
 
@@ -77,13 +81,60 @@ async fn begin(publish: &mut (impl Future + Unpin), log: &Log) {
     }
 }
 
+/// Takes turns with the other tasks until `done` counts all subscribers. Returns its largest step
+/// between two turns.
+async fn largest_step(done: impl Fn() -> usize + Send + 'static) -> usize {
+    let mut before = 0;
+    let mut largest = 0;
+    let turns = poll_fn(move |cx| {
+        let now = done();
+        largest = largest.max(now - std::mem::replace(&mut before, now));
+        if now == SUBSCRIBERS {
+            return Poll::Ready(largest);
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    });
+    tokio::spawn(turns).await.unwrap()
+}
+
 #[tokio::test]
-async fn dropped_publish_reaches_all_subscribers_with_capacity() {
+async fn dropped_publish_reaches_all_subscribers_with_capacity_in_slices() {
     let (topic, log) = large_topic();
     let mut publish = Box::pin(topic.publish('a'));
     begin(&mut publish, &log).await;
     drop(publish);
+    let delivered = log.clone();
+    let step = largest_step(move || delivered.lock().unwrap().len()).await;
+    assert!(step <= SLICE_MAX, "{step} at once");
     assert_delivered(&log, "a");
+}
+
+#[tokio::test]
+async fn publish_does_not_overtake_a_dropped_one() {
+    let (topic, log) = large_topic();
+    let mut first = Box::pin(topic.publish('a'));
+    begin(&mut first, &log).await;
+    drop(first);
+    topic.publish('b').await;
+    assert_delivered(&log, "ab");
+}
+
+#[test]
+fn dropped_publish_completes_without_a_runtime() {
+    for is_dropped_in_runtime in [true, false] {
+        let runtime = tokio::runtime::Builder::new_current_thread().build();
+        let runtime = runtime.unwrap();
+        let (topic, log) = runtime.block_on(async { large_topic() });
+        let mut publish = Box::pin(topic.publish('a'));
+        runtime.block_on(begin(&mut publish, &log));
+
+        let entered = is_dropped_in_runtime.then(|| runtime.enter());
+        drop(publish);
+        drop(entered);
+        drop(runtime);
+        assert_delivered(&log, "a");
+    }
 }
 
 #[tokio::test]
@@ -127,7 +178,7 @@ impl Deliver<char> for FullFor {
 
     fn deliver(&self, _: char) -> RecipientTell<'_> {
         let mut sleep = Box::pin(tokio::time::sleep(self.0));
-        Box::pin(std::future::poll_fn(move |cx| {
+        Box::pin(poll_fn(move |cx| {
             self.1.fetch_add(1, SeqCst);
             sleep.as_mut().poll(cx).map(Ok)
         }))
@@ -148,6 +199,122 @@ async fn full_subscriber_is_polled_only_when_it_is_woken() {
     }
     assert_eq!(topic.publish('a').await.delivered, 500);
     assert_eq!(polls.load(SeqCst), 2 * 500);
+}
+
+/// What has happened to the tells of [`Stuck`] subscribers.
+#[derive(Default)]
+struct Tells {
+    polled: AtomicUsize,
+    dropped: AtomicUsize,
+}
+
+/// A subscriber that is always full. Its tell gives the same result at each poll.
+struct Stuck(Poll<Result<(), TellError<()>>>, Arc<Tells>);
+
+impl Deliver<char> for Stuck {
+    fn try_deliver(&self, _: char) -> Result<(), TellError<()>> {
+        Err(TellError::Full(()))
+    }
+
+    fn deliver(&self, _: char) -> RecipientTell<'_> {
+        struct Counted<'a>(&'a Tells);
+        impl Drop for Counted<'_> {
+            fn drop(&mut self) {
+                self.0.dropped.fetch_add(1, SeqCst);
+            }
+        }
+
+        let counted = Counted(&self.1);
+        Box::pin(poll_fn(move |_| {
+            let Counted(tells) = &counted;
+            tells.polled.fetch_add(1, SeqCst);
+            self.0
+        }))
+    }
+
+    fn path(&self) -> Arc<str> {
+        "stuck".into()
+    }
+}
+
+fn stuck_topic(
+    system: &System,
+    told: Poll<Result<(), TellError<()>>>,
+) -> (Topic<char>, Arc<Tells>) {
+    let topic = system.topic("news").unwrap();
+    let tells = Arc::<Tells>::default();
+    for _ in 0..SUBSCRIBERS {
+        let recipient = Recipient::of(Stuck(told, tells.clone()));
+        topic.subscribe(recipient, SlowSubscriber::Wait);
+    }
+    (topic, tells)
+}
+
+#[tokio::test]
+async fn full_subscribers_that_exit_are_removed_in_slices() {
+    let system = System::new("test");
+    let (topic, _) = stuck_topic(&system, Poll::Ready(Err(TellError::Gone(()))));
+    let publisher = topic.clone();
+    let publish = tokio::spawn(async move { publisher.publish('a').await });
+
+    let step = largest_step(move || SUBSCRIBERS - topic.subscribers()).await;
+    assert!(step <= SLICE_MAX, "{step} at once");
+    assert_eq!(publish.await.unwrap().unsubscribed, SUBSCRIBERS);
+}
+
+#[tokio::test(start_paused = true)]
+async fn waits_of_a_dropped_publish_end_in_slices() {
+    let (topic, tells) = stuck_topic(&System::new("test"), Poll::Pending);
+    let publish = tokio::time::timeout(Duration::from_secs(1), topic.publish('a'));
+    assert!(publish.await.is_err());
+
+    let step = largest_step(move || tells.dropped.load(SeqCst)).await;
+    assert!(step <= SLICE_MAX, "{step} at once");
+}
+
+#[tokio::test(start_paused = true)]
+async fn dropped_publish_has_counted_the_waits_that_failed() {
+    let system = System::new("test");
+    let topic = system.topic("news").unwrap();
+    let subscriptions = [Poll::Ready(Err(TellError::Stopped(()))), Poll::Pending].map(|told| {
+        let recipient = Recipient::of(Stuck(told, Arc::default()));
+        topic.subscribe(recipient, SlowSubscriber::Wait)
+    });
+    let publish = tokio::time::timeout(Duration::from_secs(1), topic.publish('a'));
+    assert!(publish.await.is_err());
+
+    assert_eq!(subscriptions.map(|it| it.missed()), [1, 0]);
+    let dead_letters = system.dead_letters();
+    assert_eq!(dead_letters.count(DeadLetterReason::SlowSubscriber), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn deadlock_probe_polls_the_waits_of_a_publisher_in_slices() {
+    let system = System::new("test");
+    let (topic, tells) = stuck_topic(&system, Poll::Pending);
+    let largest = Arc::<AtomicUsize>::default();
+    let publish = {
+        let tells = tells.clone();
+        let largest = largest.clone();
+        let mut publish = Box::pin(async move { topic.publish('a').await });
+        poll_fn(move |cx| {
+            let before = tells.polled.load(SeqCst);
+            let polled = publish.poll_unpin(cx).map(drop);
+            largest.fetch_max(tells.polled.load(SeqCst) - before, SeqCst);
+            polled
+        })
+    };
+
+    // An actor that has handled a message is probed once it takes no more.
+    let publisher = system.spawn(Runner);
+    for job in [async {}.boxed(), publish.boxed()] {
+        assert!(publisher.try_tell(job).is_ok());
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    tokio::time::sleep(Duration::from_secs(30)).await;
+
+    assert_eq!(tells.polled.load(SeqCst), 2 * SUBSCRIBERS);
+    assert!(largest.load(SeqCst) <= SLICE_MAX, "{largest:?} at once");
 }
 
 /// Awaits each future that it receives.

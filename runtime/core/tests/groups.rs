@@ -246,6 +246,28 @@ async fn slow_subscribers_are_waited_for_at_the_same_time() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn unsubscribing_releases_a_waiting_publisher() {
+    let scene = Scene::new();
+    let news = scene.system.topic::<String>("news").unwrap();
+    let stuck = scene.listener("stuck");
+    let subscription = news.subscribe(stuck.recipient(), SlowSubscriber::Wait);
+    for text in ["wait", "1"] {
+        stuck.tell(text.to_owned()).await.unwrap();
+    }
+    let publish = tokio::spawn(async move { news.publish("2".to_owned()).await });
+    settle().await;
+
+    assert!(subscription.unsubscribe());
+    settle().await;
+    assert!(publish.is_finished());
+    assert_eq!(publish.await.unwrap(), Published::default());
+
+    scene.gate.notify_one();
+    settle().await;
+    assert_eq!(scene.log(), "stuck:wait stuck:1");
+}
+
+#[tokio::test(start_paused = true)]
 async fn exited_subscribers_are_pruned_without_a_publish() {
     let scene = Scene::new();
     let news = scene.system.topic::<String>("news").unwrap();

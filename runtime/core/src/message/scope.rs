@@ -204,6 +204,18 @@ pub(crate) fn in_task<R>(task: Waiter, probe: Probe, run: impl FnOnce() -> R) ->
     run()
 }
 
+/// Calls `run`, and applies `probe` to its pending waits.
+pub(crate) fn with_probe<R>(probe: Probe, run: impl FnOnce() -> R) -> R {
+    struct Restore(Probe);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            PROBE.store(self.0);
+        }
+    }
+    let _restore = Restore(PROBE.swap(probe));
+    run()
+}
+
 pub(crate) fn probe() -> Probe {
     PROBE.load()
 }

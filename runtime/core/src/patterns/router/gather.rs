@@ -4,9 +4,9 @@ use std::{
     fmt,
     future::{Future, IntoFuture, poll_fn},
     marker::PhantomData,
+    ops::ControlFlow,
     pin::Pin,
     sync::Arc,
-    task::{Context, Poll},
     time::Duration,
 };
 
@@ -17,17 +17,11 @@ use super::{
     Router,
     balancer::{Routes, Tier},
     error::RoutedAskError,
+    fan_out::FanOut,
     send::ask_target,
     target::{AskTerms, Target},
-    woken::Woken,
 };
-use crate::message::{
-    reply::Reply,
-    scope::{self, Probe},
-};
-
-/// The number of asks after which [`collect`] yields.
-const POLLS_MAX: usize = 1024;
+use crate::message::reply::Reply;
 
 /// How many answers are enough.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,9 +34,10 @@ pub enum Need {
 
 /// A scatter-gather request to all workers. Nothing is sent before it is awaited.
 ///
-/// It resolves as soon as it has enough replies, or can no longer get enough. Outstanding requests
-/// are still handled, and their replies are discarded. An ineligible worker is not asked and counts
-/// as failed. A worker that gathers through its own router does not ask itself.
+/// It resolves as soon as it has enough replies, or can no longer get enough. Queued requests are
+/// still handled, and their replies are discarded. A request that still waits for capacity is
+/// withdrawn. An ineligible worker is not asked and counts as failed. So does a worker that gathers
+/// through its own router.
 #[must_use = "the request is sent only when it is awaited"]
 pub struct Gather<'a, M, T, F, R = Router<M>> {
     router: &'a R,
@@ -228,65 +223,35 @@ pub async fn collect<T, W, E, A>(
 where
     A: Future<Output = Result<T, E>>,
 {
-    let mut unpolled = asked.into_iter();
-    let workers = gathered.answers.len() + gathered.failures.len() + unpolled.len();
-    let mut pending = Vec::with_capacity(unpolled.len());
-    let mut woken = Woken::default();
+    let mut unstarted = asked.into_iter();
+    let workers = gathered.answers.len() + gathered.failures.len() + unstarted.len();
+    let progress_of = |Gathered { answers, failures }: &Gathered<T, W, E>| {
+        progress(need, workers, answers.len(), failures.len())
+    };
 
-    let progress = poll_fn(|cx| {
-        // The deadlock detector learns of a wait only if that wait is polled during the probe.
-        let mut polls_max = POLLS_MAX;
-        if scope::probe() == Probe::Chase {
-            woken.wake_all();
-            polls_max = usize::MAX;
-        }
-
-        // An ask that wakes itself wants to yield, so later wake-ups are left to the next poll.
-        let mut polls_left = polls_max.min(unpolled.len() + woken.count_or_register(cx.waker()));
-        loop {
-            // Progress is checked first, so that no ask is awaited once the result is certain.
-            let Gathered { answers, failures } = &mut gathered;
-            match progress(need, workers, answers.len(), failures.len()) {
-                Progress::Open if polls_left > 0 => polls_left -= 1,
-                Progress::Open => break,
-                progress => return Poll::Ready(progress),
+    // No ask is sent or awaited once the result is certain.
+    if progress_of(&gathered) == Progress::Open {
+        let mut asks = FanOut::default();
+        let mut settle = |who, answer| {
+            match answer {
+                Ok(answer) => gathered.answers.push(answer),
+                Err(error) => gathered.failures.push((who, error)),
             }
-
-            let number = if let Some((who, asking)) = unpolled.next() {
-                pending.push(Some((who, Box::pin(asking))));
-                woken.add()
-            } else if let Some(number) = woken.next() {
-                number
-            } else {
-                break;
-            };
-            if let Some(waker) = woken.waker(number)
-                && let Some((_, asking)) = &mut pending[number]
-                && let Poll::Ready(answer) = asking.as_mut().poll(&mut Context::from_waker(&waker))
-                && let Some((who, _)) = pending[number].take()
-            {
-                woken.remove(number);
-                match answer {
-                    Ok(answer) => answers.push(answer),
-                    Err(error) => failures.push((who, error)),
-                }
+            match progress_of(&gathered) {
+                Progress::Open => ControlFlow::Continue(()),
+                Progress::Enough | Progress::TooFew => ControlFlow::Break(()),
             }
-        }
-
-        if unpolled.len() + woken.count_or_register(cx.waker()) > 0 {
-            cx.waker().wake_by_ref();
-        }
-        Poll::Pending
-    })
-    .await;
+        };
+        poll_fn(|cx| asks.poll(cx, &mut unstarted, &mut settle)).await;
+    }
 
     let needed = match need {
         Need::Some(needed) => needed,
         Need::All => workers,
     };
-    match progress {
+    match progress_of(&gathered) {
         Progress::Enough => Ok(gathered),
-        // The loop above never completes with `Open`.
+        // The result is never open once all asks have ended.
         Progress::Open | Progress::TooFew => Err(TooFew { needed, gathered }),
     }
 }

@@ -11,7 +11,8 @@
 //! | `census` | the number of ejected targets |
 //! | `send` | tell, ask, broadcast |
 //! | `gather` | [`Gather`]: asking all workers concurrently |
-//! | `woken` | which of many concurrent asks or tells to poll |
+//! | `fan_out` | polling many concurrent asks or tells in slices |
+//! | `woken` | which of them to poll |
 //! | `worker` | a local actor as a target |
 //! | `shown` | router metrics |
 //! | `error` | the errors of routed tells and asks |
@@ -29,6 +30,7 @@ mod blocking;
 mod census;
 mod ejection;
 mod error;
+mod fan_out;
 mod gather;
 mod latency;
 mod policy;
@@ -53,6 +55,7 @@ use crate::{
     message::{error::AskError, reply::Reply},
 };
 
+pub(crate) use self::fan_out::FanOut;
 pub use self::{
     balancer::{Balancer, Routes, Targets, note, report},
     ejection::{Ejection, Health},

@@ -1,7 +1,7 @@
 //! A waker for each of many futures of one task, so that the task polls only those that were woken.
 //!
-//! `FuturesUnordered` does the same, but cannot poll all its futures, which the deadlock detector
-//! needs.
+//! `FuturesUnordered` does the same, but cannot poll futures that were not woken, which the deadlock
+//! detector needs.
 
 use std::{
     collections::VecDeque,
@@ -75,8 +75,9 @@ impl Woken {
         self.futures[number].clone().map(Waker::from)
     }
 
-    pub(super) fn wake_all(&self) {
-        self.futures.iter().flatten().for_each(Wake::wake_by_ref);
+    /// Keeps only the first `count` futures. [`next`](Self::next) must not be called again.
+    pub(super) fn truncate(&mut self, count: usize) {
+        self.futures.truncate(count);
     }
 
     /// Returns the number of futures that were woken. If there are none, the next one wakes `task`.

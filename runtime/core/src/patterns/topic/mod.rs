@@ -4,8 +4,10 @@
 //! is full: the publisher waits, the subscriber misses the message, or it is unsubscribed. Missed
 //! messages are counted, and also become dead letters. A topic has no queue of its own.
 
+mod cleanup;
 mod offer;
 mod subscribers;
+mod wait;
 
 use std::any::{TypeId, type_name};
 use std::collections::VecDeque;
@@ -14,13 +16,11 @@ use std::sync::{Arc, Mutex, atomic::Ordering};
 
 use treewarden_base::sync::MutexExt;
 
-use self::offer::{Offer, Offered, Queued};
+use self::offer::{Offer, Queued};
 use self::subscribers::{Subscriber, Subscribers};
 use crate::actor::recipient::Recipient;
 use crate::base::criticality::Criticality;
 use crate::message::coop::cooperate;
-use crate::message::error::TellError;
-use crate::patterns::router::{Gathered, Need, TooFew, collect};
 use crate::system::registry::LookupError;
 use crate::system::{System, topics::Named};
 use crate::{base::dead_letter_reason::DeadLetterReason, message::dead_letter::DeadLetter};
@@ -109,8 +109,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
     ///
     /// Subscribers with capacity receive it first, in the order in which they subscribed. With more
     /// than 4096 subscribers, the future yields to other tasks in between. It then waits concurrently
-    /// for the full subscribers whose policy is to wait, also for one that unsubscribes in the
-    /// meantime.
+    /// for the full subscribers whose policy is to wait. If one of them unsubscribes in the
+    /// meantime, its message is withdrawn and is not counted.
     ///
     /// Like a tell, the future may yield before its first delivery, so concurrent publishes have no
     /// order. A publish that starts after that delivery does not overtake it at a subscriber with
@@ -121,42 +121,22 @@ impl<T: Clone + Send + 'static> Topic<T> {
     /// If the future is dropped after its first delivery, all subscribers with capacity still
     /// receive the message. Those for which it was to wait do not. As with a dropped tell, they are
     /// not counted as having missed it.
+    ///
+    /// With more than 4096 subscribers, a background task does that work in slices. A full
+    /// subscriber that gets capacity before this task reaches it still receives the message.
     pub async fn publish(&self, message: T) -> Published {
         cooperate(1 + self.subscribers() / DELIVERIES_PER_MESSAGE).await;
 
         // The first pass never waits, so that a slow subscriber does not delay the others.
         let offer = self.offer(&message);
-        let Offered {
-            mut published,
-            full,
-        } = match offer {
+        let offered = match offer {
             Offer::Finished(offered) => offered,
             Offer::Sliced(sliced) => sliced.finish().await,
         };
-        if full.is_empty() {
-            return published;
+        if offered.full.is_empty() {
+            return offered.published;
         }
-
-        // `Need::All` waits for every tell even after a failure, so both results are complete.
-        let telling = full.into_iter().map(move |subscriber| {
-            let recipient = subscriber.recipient.clone();
-            let message = message.clone();
-            (subscriber, async move { recipient.tell(message).await })
-        });
-        let (Ok(gathered) | Err(TooFew { gathered, .. })) =
-            collect(Need::All, Gathered::default(), telling).await;
-        published.delivered += gathered.answers.len();
-        for (subscriber, error) in gathered.failures {
-            match error {
-                TellError::Gone(()) => {
-                    self.inner.remove(&subscriber);
-                    published.unsubscribed += 1;
-                }
-                _ => published.missed += 1,
-            }
-            self.miss(&subscriber);
-        }
-        published
+        self.wait_for_full(offered, message).await
     }
 
     fn miss(&self, subscriber: &Subscriber<T>) {
@@ -185,7 +165,7 @@ impl<T: Send + 'static> Inner<T> {
         drop(subscribers);
 
         for subscriber in gone {
-            subscriber.status.ended.notify_one();
+            subscriber.status.end();
         }
         subscriber
     }
@@ -194,7 +174,7 @@ impl<T: Send + 'static> Inner<T> {
 impl<T> Inner<T> {
     fn remove(&self, subscriber: &Subscriber<T>) -> bool {
         let removed = self.subscribers.locked().remove(subscriber.number);
-        subscriber.status.ended.notify_one();
+        subscriber.status.end();
         removed.is_some()
     }
 }
@@ -222,16 +202,16 @@ pub struct Subscription<T> {
 
 impl<T> Subscription<T> {
     /// Ends the subscription, or returns false if it had already ended. Queued messages are still
-    /// handled.
+    /// handled, and publishers stop waiting for this subscriber.
     pub fn unsubscribe(&self) -> bool {
         self.topic.remove(&self.subscriber)
     }
 
-    /// Resolves when the subscription has ended. Only one such future may exist.
+    /// Resolves when the subscription has ended.
     #[doc(hidden)]
     pub fn ended(&self) -> impl Future<Output = ()> + use<T> {
         let status = self.subscriber.status.clone();
-        async move { status.ended.notified().await }
+        async move { status.ended().await }
     }
 
     /// How many messages this subscriber missed.

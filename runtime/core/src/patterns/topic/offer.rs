@@ -11,17 +11,18 @@ use std::sync::{Arc, Mutex};
 use tracing::Span;
 use treewarden_base::sync::MutexExt;
 
+use super::cleanup::clean_up;
 use super::subscribers::{PAGE, Subscriber};
 use super::{Published, SlowSubscriber, Topic};
 use crate::actor::cell::poll_budget::YieldNow;
 use crate::message::error::TellError;
 
 /// A publish to at most this many subscribers does not yield. It takes about a millisecond.
-const WHOLE_MAX: usize = 4096;
+pub(super) const WHOLE_MAX: usize = 4096;
 
 /// The number of subscribers after which a larger publish yields. A single-threaded runtime polls
 /// 61 tasks before it returns to its main future, so the woken tasks never pile up.
-const SLICE: usize = PAGE as usize;
+pub(super) const SLICE: usize = PAGE as usize;
 
 /// The result of a pass.
 pub(super) struct Offered<T> {
@@ -101,9 +102,9 @@ impl<T: Clone + Send + 'static> Pass<T> {
 }
 
 impl<T: Clone + Send + 'static> QueuedPass<T> {
-    fn advance(&mut self, topic: &Topic<T>, count: usize) {
+    fn advance(&mut self, topic: &Topic<T>) {
         let _entered = self.span.enter();
-        let advance = || self.pass.advance(topic, &self.message, count);
+        let advance = || self.pass.advance(topic, &self.message, SLICE);
         if let Err(panic) = catch_unwind(AssertUnwindSafe(advance)) {
             self.panic = Some(panic);
             self.pass.numbers = 0..0;
@@ -125,12 +126,12 @@ pub(super) trait Queued<T>: Send + Sync {
 impl<T: Clone + Send + 'static> Queued<T> for Mutex<QueuedPass<T>> {
     fn try_advance(&self, topic: &Topic<T>) -> Option<bool> {
         let mut pass = self.try_locked()?;
-        pass.advance(topic, SLICE);
+        pass.advance(topic);
         Some(pass.is_finished())
     }
 }
 
-/// The publisher's hold on its queued pass. Dropping it finishes the pass without yielding.
+/// The publisher's hold on its queued pass. Dropping it leaves the rest of the pass to a task.
 pub(super) struct Sliced<'a, T: Clone + Send + 'static> {
     topic: &'a Topic<T>,
     own: Arc<Mutex<QueuedPass<T>>>,
@@ -167,14 +168,13 @@ impl<T: Clone + Send + 'static> Topic<T> {
         Offer::Sliced(Sliced { topic: self, own })
     }
 
-    /// Advances the oldest pass by a slice. Returns `false` if there is none, or if another
-    /// publisher is advancing it.
-    fn advance_oldest(&self) -> bool {
+    /// Advances the oldest pass by a slice, unless another publisher is advancing it.
+    fn advance_oldest(&self) {
         let Some(oldest) = self.inner.passes.locked().front().cloned() else {
-            return false;
+            return;
         };
         let Some(is_finished) = oldest.try_advance(self) else {
-            return false;
+            return;
         };
 
         let mut passes = self.inner.passes.locked();
@@ -185,7 +185,6 @@ impl<T: Clone + Send + 'static> Topic<T> {
         {
             passes.pop_front();
         }
-        true
     }
 }
 
@@ -209,11 +208,23 @@ impl<T: Clone + Send + 'static> Sliced<'_, T> {
 
 impl<T: Clone + Send + 'static> Drop for Sliced<'_, T> {
     fn drop(&mut self) {
-        while !self.own.locked().is_finished() {
-            // A publisher that runs at this very moment has no order with this one.
-            if !self.topic.advance_oldest() {
-                self.own.locked().advance(self.topic, usize::MAX);
-            }
+        let is_done = |own: &QueuedPass<T>| own.is_finished() && own.pass.offered.full.is_empty();
+        if is_done(&self.own.locked()) {
+            return;
         }
+
+        let topic = self.topic.clone();
+        let own = self.own.clone();
+        clean_up(Box::new(move || {
+            if !own.locked().is_finished() {
+                topic.advance_oldest();
+            }
+
+            // No publisher will wait for the full subscribers.
+            let mut own = own.locked();
+            let full = &mut own.pass.offered.full;
+            full.truncate(full.len().saturating_sub(SLICE));
+            !is_done(&own)
+        }));
     }
 }

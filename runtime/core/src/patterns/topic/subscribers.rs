@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use tokio::sync::Notify;
 
@@ -32,7 +32,24 @@ pub(super) struct Subscriber<T> {
 #[derive(Default)]
 pub(super) struct Status {
     pub(super) missed: AtomicU64,
-    pub(super) ended: Notify,
+    has_ended: AtomicBool,
+    ended: Notify,
+}
+
+impl Status {
+    pub(super) fn end(&self) {
+        self.has_ended.store(true, Ordering::SeqCst);
+        self.ended.notify_waiters();
+    }
+
+    /// Waits until the subscription has ended.
+    pub(super) async fn ended(&self) {
+        // The future sees each `notify_waiters` after its creation, so no end is missed.
+        let ended = self.ended.notified();
+        if !self.has_ended.load(Ordering::SeqCst) {
+            ended.await;
+        }
+    }
 }
 
 impl<T> Clone for Subscriber<T> {
