@@ -14,8 +14,8 @@ use treewarden_runtime::{
 };
 
 const SUBSCRIBERS: usize = 5000;
-/// The most subscribers on which one poll may work.
-const SLICE_MAX: usize = 1024;
+/// The most subscribers that may be served while a task that has yielded waits for its turn.
+const SLICE_MAX: usize = 4096;
 /// A message whose delivery panics.
 const POISON: char = '!';
 
@@ -84,17 +84,17 @@ async fn begin(publish: &mut (impl Future + Unpin), log: &Log) {
 /// Takes turns with the other tasks until `done` counts all subscribers. Returns its largest step
 /// between two turns.
 async fn largest_step(done: impl Fn() -> usize + Send + 'static) -> usize {
-    let mut before = 0;
-    let mut largest = 0;
-    let turns = poll_fn(move |cx| {
-        let now = done();
-        largest = largest.max(now - std::mem::replace(&mut before, now));
-        if now == SUBSCRIBERS {
-            return Poll::Ready(largest);
+    let turns = async move {
+        let mut before = 0;
+        let mut largest = 0;
+        while before < SUBSCRIBERS {
+            let now = done();
+            largest = largest.max(now - std::mem::replace(&mut before, now));
+            // Like a task that waits for a timer or a socket, this one runs after a batch of polls.
+            tokio::task::yield_now().await;
         }
-        cx.waker().wake_by_ref();
-        Poll::Pending
-    });
+        largest
+    };
     tokio::spawn(turns).await.unwrap()
 }
 
@@ -248,6 +248,14 @@ fn stuck_topic(
         topic.subscribe(recipient, SlowSubscriber::Wait);
     }
     (topic, tells)
+}
+
+#[tokio::test]
+async fn waits_for_full_subscribers_begin_in_slices() {
+    let (topic, tells) = stuck_topic(&System::new("test"), Poll::Pending);
+    tokio::spawn(async move { topic.publish('a').await });
+    let step = largest_step(move || tells.polled.load(SeqCst)).await;
+    assert!(step <= SLICE_MAX, "{step} at once");
 }
 
 #[tokio::test]

@@ -10,8 +10,9 @@ use std::{
 use super::woken::Woken;
 use crate::message::scope::{self, Probe};
 
-/// The number of futures after which [`FanOut::poll`] yields.
-const POLLS_MAX: usize = 1024;
+/// The number of futures after which [`FanOut::poll`] yields. Tokio polls a task that wakes itself
+/// up to 61 times before it serves timers and sockets, so their tasks wait for that many slices.
+const POLLS_MAX: usize = 56;
 
 /// The futures `A` that have been started, each with a label `W`.
 pub(crate) struct FanOut<W, A> {
