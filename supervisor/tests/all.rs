@@ -14,6 +14,7 @@ mod dispatchers;
 mod draining;
 mod embedding;
 mod events;
+mod group_backoff;
 mod hung;
 mod in_place;
 mod kept;

@@ -15,12 +15,12 @@ impl<H, R: Reason> Machine<H, R> {
         match request {
             Request::StartChild { spec, handle } => match self.admit(*spec, handle) {
                 Ok(child) => {
-                    // With `added`, a failed start removes the child again. After a failed
-                    // `RestartChild`, the child stays.
+                    // A failed start removes the child again. After a failed `RestartChild`, the
+                    // child stays.
                     self.activity = Activity::StartForCall {
                         call,
                         child,
-                        added: true,
+                        before: None,
                     };
                     self.start(child, now);
                 }
@@ -46,7 +46,7 @@ impl<H, R: Reason> Machine<H, R> {
                     self.activity = Activity::StartForCall {
                         call,
                         child,
-                        added: false,
+                        before: self.children.get(child).map(|child| child.status()),
                     };
                     // Assume that the caller of a manual restart has fixed the cause of the
                     // failures.

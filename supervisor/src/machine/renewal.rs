@@ -20,7 +20,7 @@ use super::command::TimerSubject;
 use super::draining::DrainCommand;
 use super::supervisor::Activity;
 use super::{
-    ChildKey, ChildSpec, Command, ExitClass, Machine, Mark, Reason, Report, Restart, Status, Timer,
+    ChildKey, ChildSpec, Command, ExitClass, Machine, Reason, Report, Restart, Status, Timer,
 };
 use crate::policy::Recycle;
 
@@ -295,11 +295,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Starts the next incarnation of a child that exited for renewal.
     pub(super) fn start_renewed(&mut self, key: ChildKey, now: Duration) {
         self.forget_failures_if_healthy(key, now);
-        self.children.set_status(key, Status::Restarting);
-        self.command(Command::Mark {
-            child: key,
-            mark: Mark::Restarting,
-        });
+        self.await_restart(key, Status::Restarting);
         self.activity = Activity::RestartOne { child: key };
         self.start(key, now);
     }

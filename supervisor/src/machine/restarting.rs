@@ -6,7 +6,7 @@ use super::needs::Until;
 use super::settling::Settles;
 use super::supervisor::{Activity, AfterGroupStop};
 use super::{
-    ChildKey, Command, Exceeded, ExitCause, ExitClass, Intensity, Machine, Mark, QueueFate, Reason,
+    ChildKey, Command, Exceeded, ExitCause, ExitClass, Intensity, Machine, QueueFate, Reason,
     Report, RestartDecision, Status,
 };
 
@@ -54,11 +54,7 @@ impl<H, R: Reason> Machine<H, R> {
 
         if decision == RestartDecision::Restart {
             self.note_failure_after_running(key, now);
-            self.children.set_status(key, Status::Restarting);
-            self.command(Command::Mark {
-                child: key,
-                mark: Mark::Restarting,
-            });
+            self.await_restart(key, Status::Restarting);
             self.discard_queue_if(key, |spec| spec.queue_on_own_restart);
             return self.restart_when_possible(key, now);
         }

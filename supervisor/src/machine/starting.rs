@@ -130,7 +130,13 @@ impl<H, R: Reason> Machine<H, R> {
         let later = self.children.later(key);
         self.clear_deadline();
         self.report(key, Report::Ignored { id, generation });
-        self.settle(key, Settles::Otherwise, now);
+        match self.activity {
+            Activity::StartForCall {
+                before: Some(Status::AwaitingGroup),
+                ..
+            } => self.await_restart(key, Status::AwaitingGroup),
+            _ => self.settle(key, Settles::Otherwise, now),
+        }
 
         match self.activity {
             Activity::StartAll { .. } => self.start_all_from(later, now),
@@ -168,18 +174,17 @@ impl<H, R: Reason> Machine<H, R> {
             Activity::StartAll { .. } => {
                 self.begin_shutdown(ExitCause::StartFailed { id, reason }, now)
             }
-            Activity::StartForCall { call, added, .. } => {
+            Activity::StartForCall { call, before, .. } => {
                 self.activity = Activity::Idle;
 
-                // The call that supplied the specification has failed, so it leaves no child
-                // behind.
-                if added {
-                    self.remove_child(key);
-                } else {
-                    self.command(Command::Mark {
+                // A call that fails leaves the child as it has found it.
+                match before {
+                    None => self.remove_child(key),
+                    Some(Status::AwaitingGroup) => self.await_restart(key, Status::AwaitingGroup),
+                    Some(_) => self.command(Command::Mark {
                         child: key,
                         mark: Mark::Stopped,
-                    });
+                    }),
                 }
                 self.reply(call, Err(AdminError::StartFailed(reason)));
             }
@@ -197,18 +202,26 @@ impl<H, R: Reason> Machine<H, R> {
             }
             // Siblings that were already restarted keep running until the next attempt.
             Activity::RestartOne { .. } | Activity::StartGroup { .. } => {
-                self.activity = Activity::Idle;
-                self.children.set_status(key, Status::Restarting);
-                self.command(Command::Mark {
-                    child: key,
-                    mark: Mark::Restarting,
-                });
+                self.await_restart(key, Status::Restarting);
 
                 // The retry goes through the inbox, so that calls which arrived earlier are handled
                 // first. It counts toward the limits like any other restart.
                 self.try_again_later(key, generation);
+
+                // The retry of a child that stands alone would not start the rest of the group.
+                let goes_on = self.is_starting_group() && !self.takes_siblings(key);
+                self.start_group_from(self.children.later(key).filter(|_| goes_on), now);
             }
             _ => {}
         }
+    }
+
+    /// Gives a child the status in which it waits for its next start, and keeps its address open.
+    pub(super) fn await_restart(&mut self, key: ChildKey, status: Status) {
+        self.children.set_status(key, status);
+        self.command(Command::Mark {
+            child: key,
+            mark: Mark::Restarting,
+        });
     }
 }

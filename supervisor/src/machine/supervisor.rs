@@ -66,12 +66,12 @@ pub(super) enum Activity<R> {
     Idle,
     /// The initial start of all children.
     StartAll { starting: ChildKey },
-    /// A child is starting because of a call. `added` is set if the call supplied its
-    /// specification.
+    /// A child is starting because of a call. `before` is its previous status, or `None` if the
+    /// call supplied its specification.
     StartForCall {
         call: CallId,
         child: ChildKey,
-        added: bool,
+        before: Option<Status>,
     },
     /// A child is restarted alone.
     RestartOne { child: ChildKey },

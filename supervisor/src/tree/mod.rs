@@ -186,7 +186,7 @@ impl Tree {
     /// [`Running`](AdminError::Running), [`Restarting`](AdminError::Restarting),
     /// [`NotFound`](AdminError::NotFound) or [`Dynamic`](AdminError::Dynamic). After
     /// [`StartFailed`](AdminError::StartFailed) or [`Declined`](AdminError::Declined), the child
-    /// remains stopped.
+    /// remains stopped. If it was waiting for the restart of its group, it keeps waiting.
     pub async fn restart_child(&self, child: impl Into<Target>) -> Result<ChildHandle, CallError> {
         let answer = self.cell.call(Request::RestartChild(child.into())).await?;
         self.handle_of(answer)

@@ -1,0 +1,47 @@
+//! Calls and exits that arrive while a group waits for the backoff of one of its children.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+use treewarden_supervisor::{AutoShutdown, Backoff, Child, Restart, Supervisor, Tree};
+
+use crate::common::{Log, Order, actor, failing, puppet, settle, system};
+
+const BACKOFF: Duration = Duration::from_secs(10);
+const GROUPS: [fn(&'static str) -> Supervisor; 2] =
+    [Supervisor::one_for_all, Supervisor::rest_for_one];
+
+/// Returns the child that `in_backoff` crashes.
+fn slow(log: &Log) -> Child {
+    puppet("slow", log).backoff(Backoff::constant(BACKOFF))
+}
+
+async fn order(tree: &Tree, id: &str, order: Order) {
+    actor(tree, id).tell(order).await.unwrap();
+    settle().await;
+}
+
+async fn in_backoff(supervisor: Supervisor, log: &Log) -> Tree {
+    let supervisor = supervisor.intensity(10, BACKOFF);
+    let tree = supervisor.start(&system()).await.unwrap();
+    order(&tree, "slow", Order::Fail).await;
+    log.take();
+    tree
+}
+
+#[tokio::test(start_paused = true)]
+async fn child_restarts_with_its_group_after_a_failed_manual_start() {
+    for group in GROUPS {
+        let log = Log::default();
+        let failures = Arc::new(Mutex::new(0));
+        let children = [slow(&log), failing("b", &log, &failures)];
+        let tree = in_backoff(group("app").children(children), &log).await;
+        actor(&tree, "b").tell(Order::Note("queued")).await.unwrap();
+
+        *failures.lock().unwrap() = 1;
+        assert!(tree.restart_child("b").await.is_err());
+        sleep(2 * BACKOFF).await;
+        assert_eq!(log.take(), "!b +slow +b queued");
+    }
+}
