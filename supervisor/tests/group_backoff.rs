@@ -45,3 +45,22 @@ async fn child_restarts_with_its_group_after_a_failed_manual_start() {
         assert_eq!(log.take(), "!b +slow +b queued");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn significant_child_that_awaits_its_group_keeps_the_tree_running() {
+    let log = Log::default();
+    let job = |id| {
+        puppet(id, &log)
+            .restart(Restart::Transient)
+            .significant(true)
+    };
+    let app = Supervisor::rest_for_one("app").auto_shutdown(AutoShutdown::AllSignificant);
+    let tree = in_backoff(app.children([job("a"), slow(&log), job("b")]), &log).await;
+
+    order(&tree, "a", Order::Stop).await;
+    assert!(timeout(2 * BACKOFF, tree.wait()).await.is_err());
+    assert_eq!(log.take(), "-a +slow +b");
+
+    order(&tree, "b", Order::Stop).await;
+    assert!(timeout(BACKOFF, tree.wait()).await.is_ok());
+}

@@ -43,13 +43,14 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Returns the number of significant children that run or are about to. Those that a group
-    /// restart has yet to start count only while it is starting its children.
+    /// Returns the number of significant children that run or are about to. As in OTP, those
+    /// that a group restart has yet to start do not count between a failed start and its retry.
     fn significant_left(&self) -> usize {
         let present = self.children.significant_present();
-        if !self.is_starting_group() {
+        let awaiting = self.children.significant_awaiting();
+        if awaiting > 0 && !self.is_starting_group() && self.is_group_retry_queued() {
             return present;
         }
-        present + self.children.significant_awaiting()
+        present + awaiting
     }
 }

@@ -597,6 +597,14 @@ impl<H, R: Reason> Machine<H, R> {
             .push_back(Message::TryAgain { child, generation });
     }
 
+    /// Returns whether the inbox holds the retry of a start that has failed in a group.
+    pub(super) fn is_group_retry_queued(&self) -> bool {
+        self.inbox.iter().any(|message| match message {
+            Message::TryAgain { child, .. } => self.takes_siblings(*child),
+            _ => false,
+        })
+    }
+
     /// Empties the inbox before the supervisor exits. Calls get an error, and other messages are
     /// dropped.
     pub(super) fn refuse_waiting_calls(&mut self) {
