@@ -64,3 +64,39 @@ async fn significant_child_that_awaits_its_group_keeps_the_tree_running() {
     order(&tree, "b", Order::Stop).await;
     assert!(timeout(BACKOFF, tree.wait()).await.is_ok());
 }
+
+#[tokio::test(start_paused = true)]
+async fn end_of_a_backoff_spares_the_jobs_that_were_added_during_it() {
+    for group in GROUPS {
+        let log = Log::default();
+        let tree = in_backoff(group("app").child(slow(&log)), &log).await;
+
+        let temporary = puppet("temporary", &log).restart(Restart::Temporary);
+        tree.start_child(temporary).await.unwrap();
+        let of_job = log.clone();
+        tree.spawn("job", move || {
+            of_job.note("+job");
+            sleep(3 * BACKOFF)
+        });
+        sleep(2 * BACKOFF).await;
+        assert_eq!(log.take(), "+temporary +job +slow");
+
+        // They belong to the group at its next failure.
+        order(&tree, "slow", Order::Fail).await;
+        sleep(2 * BACKOFF).await;
+        assert_eq!(log.take(), "-slow -temporary +slow +job");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn terminated_child_stays_stopped_if_a_later_one_fails_in_the_backoff() {
+    let log = Log::default();
+    let children = [slow(&log), puppet("b", &log), puppet("c", &log)];
+    let tree = in_backoff(Supervisor::rest_for_one("app").children(children), &log).await;
+
+    tree.terminate_child("b").await.unwrap();
+    tree.restart_child("c").await.unwrap();
+    order(&tree, "c", Order::Fail).await;
+    sleep(2 * BACKOFF).await;
+    assert_eq!(log.take(), "+c -c +c -c +slow +c");
+}

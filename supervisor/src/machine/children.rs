@@ -116,6 +116,8 @@ struct Record<R> {
     in_a_row: u32,
     /// The time of the first of the consecutive failures.
     failing_since: Option<Duration>,
+    /// The latest generation for whose failure the child's group was stopped.
+    stopped_group: u64,
 }
 
 /// An entry of a child's history.
@@ -194,6 +196,7 @@ impl<H, R> Child<H, R> {
                 failures: Vec::new(),
                 in_a_row: 0,
                 failing_since: None,
+                stopped_group: 0,
             })
         })
     }
@@ -203,6 +206,12 @@ impl<H, R> Child<H, R> {
         let record = self.record();
         record.failing_since.get_or_insert(at);
         record.in_a_row = record.in_a_row.saturating_add(1);
+    }
+
+    /// Records that the child's group stops for the latest failure. Returns whether that is new.
+    pub(super) fn note_group_stop(&mut self) -> bool {
+        let generation = self.generation;
+        std::mem::replace(&mut self.record().stopped_group, generation) != generation
     }
 
     /// Resets the count of consecutive failures.

@@ -8,7 +8,8 @@ use super::settling::Settles;
 use super::stopping::Stopping;
 use super::supervisor::{Activity, AfterGroupStop};
 use super::{
-    ChildKey, Command, ExitCause, ExitClass, Machine, Mark, Reason, Restart, Status, Strategy,
+    Child, ChildKey, Command, ExitCause, ExitClass, Machine, Mark, Reason, Restart, Status,
+    Strategy,
 };
 
 impl<H, R: Reason> Machine<H, R> {
@@ -16,11 +17,7 @@ impl<H, R: Reason> Machine<H, R> {
     pub(super) fn stop_group(&mut self, origin: ChildKey, then: AfterGroupStop, now: Duration) {
         // A group with a backoff is stopped twice. Work that has arrived in between has never seen
         // the old children, so it may wait for the new ones.
-        let failure = self
-            .children
-            .get(origin)
-            .map(|child| (origin, child.generation));
-        let is_new_failure = std::mem::replace(&mut self.group_failure, failure) != failure;
+        let is_new_failure = self.visit(origin).is_some_and(Child::note_group_stop);
         if is_new_failure {
             self.drain_group(origin);
         }
@@ -33,6 +30,10 @@ impl<H, R: Reason> Machine<H, R> {
         if is_new_failure {
             self.include_stopped(origin, now);
         }
+        let then = match then {
+            AfterGroupStop::Start if !is_new_failure => AfterGroupStop::Resume,
+            then => then,
+        };
         let last = self.children.last();
         self.stop_group_from(last, origin, then, now);
     }
@@ -50,9 +51,18 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Returns whether the child neither runs nor waits for a restart.
-    pub(super) fn is_stopped(&self, key: ChildKey) -> bool {
+    fn is_stopped(&self, key: ChildKey) -> bool {
         let child = self.children.get(key);
         child.is_some_and(|child| child.status() == Status::Stopped)
+    }
+
+    /// Returns whether the child has started since its group was stopped, and would lose or repeat
+    /// its work if it were stopped again. That applies to temporary children and spawned futures.
+    fn is_new_job(&self, key: ChildKey) -> bool {
+        self.children.get(key).is_some_and(|child| {
+            let is_job = child.spec.restart == Restart::Temporary || child.spec.stands_alone();
+            is_job && !child.status().is_without_instance()
+        })
     }
 
     /// Stops `next` and the earlier children in the group of `origin`, which is the child that
@@ -72,9 +82,12 @@ impl<H, R: Reason> Machine<H, R> {
                 .filter(|_| !self.is_group_end(key, origin));
             if key == origin {
                 // The origin has already exited. During its backoff, its status stays `Restarting`.
-                if then == AfterGroupStop::Start {
+                if then != AfterGroupStop::Wait {
                     self.children.set_status(key, Status::AwaitingGroup);
                 }
+                continue;
+            }
+            if then == AfterGroupStop::Resume && self.is_new_job(key) {
                 continue;
             }
 
@@ -110,7 +123,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
 
         match then {
-            AfterGroupStop::Start => {
+            AfterGroupStop::Start | AfterGroupStop::Resume => {
                 let first = match self.flags.strategy {
                     Strategy::RestForOne => Some(origin),
                     _ => self.children.first(),

@@ -29,10 +29,13 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Starts the group of a failed child, from this child on, in start order.
     pub(super) fn start_group_from(&mut self, next: Option<ChildKey>, now: Duration) {
-        // A child that has been stopped since the failure is left out.
+        // A child that has been terminated or added since the failure may be left out.
         let mut next = next;
-        while let Some(stopped) = next.filter(|key| self.is_stopped(*key)) {
-            next = self.children.later(stopped);
+        while let Some(key) = next
+            && let Some(child) = self.children.get(key)
+            && child.status() != Status::AwaitingGroup
+        {
+            next = self.children.later(key);
         }
 
         match next {

@@ -43,8 +43,6 @@ pub struct Machine<H, R> {
     pub(super) renewals: Renewals,
     pub(super) drain: Drain<R>,
     pub(super) together: Together,
-    /// The child and the generation whose failure has caused the latest group restart.
-    pub(super) group_failure: Option<(ChildKey, u64)>,
     /// Whether a child has stopped permanently during the shutdown, and released its channels.
     pub(super) has_released_child: bool,
     inbox: VecDeque<Message<H>>,
@@ -107,6 +105,8 @@ pub(super) enum Activity<R> {
 pub(super) enum AfterGroupStop {
     /// Restart the group immediately.
     Start,
+    /// Restart the group, which was stopped once already before the failed child's pause.
+    Resume,
     /// Wait for the backoff of the failed child.
     Wait,
 }
@@ -193,7 +193,6 @@ impl<H, R: Reason> Machine<H, R> {
             renewals: Renewals::default(),
             drain: Drain::new(),
             together: Together::default(),
-            group_failure: None,
             has_released_child: false,
             inbox: VecDeque::new(),
             commands: VecDeque::new(),
