@@ -206,3 +206,26 @@ async fn deleted_sibling_is_not_waited_for() {
     sleep(2 * SECOND).await;
     assert_eq!(state_of(&tree, "b"), "running");
 }
+
+#[tokio::test(start_paused = true)]
+async fn child_does_not_wait_for_a_sibling_that_restarts_after_it() {
+    let log = Log::default();
+    let server = Server::default();
+    let user = puppet("user", &log).waits_for("database");
+    let app = Supervisor::rest_for_one("app")
+        .child(puppet("database", &log))
+        .child(user.waits_for(server.need()));
+    let tree = app.start(&system()).await.unwrap();
+
+    // The replacement is added last, so it belongs to the group of its user.
+    tree.terminate_child("database").await.unwrap();
+    tree.delete_child("database").await.unwrap();
+    tree.start_child(puppet("database", &log)).await.unwrap();
+
+    server.set_away(true);
+    fail(&tree, "user").await;
+    log.take();
+    server.set_away(false);
+    sleep(10 * SECOND).await;
+    assert_eq!(log.take(), "+user +database");
+}

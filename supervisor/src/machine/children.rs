@@ -512,6 +512,11 @@ impl<H, R> Children<H, R> {
         self.some_key(self.slots[key.index()].earlier)
     }
 
+    /// Returns whether one present child starts before another.
+    pub(crate) fn is_before(&self, one: ChildKey, other: ChildKey) -> bool {
+        self.slots[one.index()].rank < self.slots[other.index()].rank
+    }
+
     pub(crate) fn iter_in_start_order(&self) -> impl Iterator<Item = (ChildKey, &Child<H, R>)> {
         std::iter::successors(self.first(), |key| self.later(*key))
             .filter_map(|key| self.get(key).map(|child| (key, child)))

@@ -177,7 +177,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    fn is_running(&self, key: ChildKey) -> bool {
+    pub(super) fn is_running(&self, key: ChildKey) -> bool {
         let child = self.children.get(key);
         child.is_some_and(|child| child.status() == Status::Running)
     }

@@ -23,9 +23,7 @@ use treewarden_base::random::share;
 
 use super::command::TimerSubject;
 use super::supervisor::AfterGroupStop;
-use super::{
-    ChildKey, ChildSpec, Command, Machine, Reason, Report, SpecError, Status, Strategy, Timer,
-};
+use super::{ChildKey, ChildSpec, Command, Machine, Reason, Report, SpecError, Strategy, Timer};
 use crate::policy::Need;
 
 /// The longest interval between checks. Up to half of it is jitter, so that waiting children do not
@@ -92,7 +90,7 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(extras) = child.spec.extras.clone() else {
             return self.go_on(key, waited_for, now);
         };
-        let is_away = |need: &&Need| need.is_sibling() && self.is_away(need.name());
+        let is_away = |need: &&Need| need.is_sibling() && self.is_away(need.name(), key);
         if let Some(need) = extras.needs.iter().find(is_away) {
             return self.wait_for(key, need.name().clone(), waited_for, now);
         }
@@ -132,15 +130,19 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    fn is_away(&self, id: &str) -> bool {
-        let sibling = self
-            .children
-            .by_id(id)
-            .and_then(|key| self.children.get(key));
-        // Under `OneForAll`, all children restart together and in order, so none has to wait. A
-        // deleted sibling is not waited for either.
-        self.flags.strategy != Strategy::OneForAll
-            && sibling.is_some_and(|sibling| sibling.status() != Status::Running)
+    /// Returns whether `user` has to wait for the sibling with this ID.
+    fn is_away(&self, id: &str, user: ChildKey) -> bool {
+        // A deleted sibling is not waited for.
+        let Some(sibling) = self.children.by_id(id) else {
+            return false;
+        };
+
+        // A sibling in the child's own group starts only with that child. Under `RestForOne`, this
+        // concerns one that was deleted and added again, because it is then the last.
+        let is_in_group = self.takes_siblings(user)
+            && (self.flags.strategy == Strategy::OneForAll
+                || self.children.is_before(user, sibling));
+        !is_in_group && !self.is_running(sibling)
     }
 
     fn wait_for(
