@@ -132,3 +132,26 @@ async fn invalid_change_has_no_effect() {
         .await
         .expect("nothing of the refused b is left");
 }
+
+#[tokio::test(start_paused = true)]
+async fn change_keeps_an_unlisted_child_whose_dependency_was_deleted() {
+    let log = Log::default();
+    let children = [puppet("a", &log), puppet("b", &log).waits_for("a")];
+    let app = Supervisor::one_for_one("app");
+    let tree = app.clone().children(children).start(&system()).await;
+    let tree = tree.unwrap();
+    tree.terminate_child("a").await.unwrap();
+    tree.delete_child("a").await.unwrap();
+
+    assert_eq!(tree.change(app).await.unwrap().kept, ["b".into()]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn change_rejects_a_dependency_between_dynamic_children() {
+    let log = Log::default();
+    let tree = Supervisor::dynamic("app").start(&system()).await.unwrap();
+    let children = [puppet("a", &log), puppet("b", &log).waits_for("a")];
+    let changed = Supervisor::dynamic("app").children(children);
+    let refused = tree.change(changed).await;
+    assert!(matches!(refused, Err(AdminError::Invalid(_))));
+}

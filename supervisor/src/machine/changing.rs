@@ -42,18 +42,20 @@ impl<H, R: Reason> Machine<H, R> {
             return Err(SpecError::DynamicForEver);
         }
 
-        // A child may depend only on siblings that start before it.
+        // A child may depend only on siblings that start before it. Dynamic children have no order.
         let mut earlier = HashSet::<&str>::with_capacity(specs.len());
         for spec in specs {
             spec.check(flags.auto_shutdown)?;
-            spec.check_needs(|id| earlier.contains(id))?;
+            spec.check_needs(|id| !is_dynamic(&flags) && earlier.contains(id))?;
             if !earlier.insert(&spec.id) && !is_dynamic(&flags) {
                 return Err(SpecError::DuplicateId {
                     id: spec.id.clone(),
                 });
             }
         }
-        // Unlisted children must also be valid under the new settings.
+
+        // Unlisted children must also be valid under the new settings. Their dependencies need no
+        // check: no listed child waits for them, and they keep their order.
         let kept: Vec<_> = self
             .children
             .iter_in_start_order()
@@ -63,10 +65,6 @@ impl<H, R: Reason> Machine<H, R> {
             .collect();
         for spec in &kept {
             spec.check(flags.auto_shutdown)?;
-
-            // Unlisted children start after all listed ones, so they may depend on any of those.
-            spec.check_needs(|id| earlier.contains(id))?;
-            earlier.insert(&spec.id);
         }
 
         let mut outcome = Changed {
