@@ -7,8 +7,8 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 use treewarden_runtime::{ActorRef, ExitReason, Failure};
 use treewarden_supervisor::{
-    AdminError, AutoShutdown, Autoscale, Backoff, Child, PartitionSupervisor, Pool, Recycle,
-    Restart, Shutdown, Supervisor, Tree,
+    AdminError, AutoShutdown, Autoscale, Backoff, Child, PartitionSupervisor, Pool, QueueFate,
+    Recycle, Restart, Shutdown, Supervisor, Tree,
 };
 
 use crate::common::{Log, Order, Puppet, actor, puppet, system};
@@ -303,4 +303,57 @@ async fn server_without_shutdown_time_is_not_reported_as_blocking() {
         report.stalled.iter().all(|stall| stall.reason.is_some()),
         "{report}"
     );
+}
+
+/// Returns a transient subtree whose child `a` takes two seconds to stop after `occupy`.
+fn transient_subtree(log: &Log) -> Child {
+    let subtree = Supervisor::one_for_one("sub").child(puppet("a", log));
+    Child::from(subtree).restart(Restart::Transient)
+}
+
+/// Keeps `sub/a` busy, with one more message in its queue.
+async fn occupy(tree: &Tree) {
+    let a = actor(tree, "sub/a");
+    a.tell(Order::Busy(2 * SECOND)).await.unwrap();
+    a.tell(Order::Note("queued")).await.unwrap();
+    sleep(SECOND / 10).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn transient_intake_subtree_keeps_its_queues_in_a_group_restart() {
+    let log = Log::default();
+    let subtree = transient_subtree(&log).queue_on_group_restart(QueueFate::Keep);
+    let children = [
+        subtree.intake(),
+        quiet("b").backoff(Backoff::constant(SECOND)),
+    ];
+    let slow = quiet("slow");
+    let tree = start(
+        Supervisor::one_for_all("app")
+            .children(children)
+            .child(slow),
+    )
+    .await;
+
+    // The subtree exits while the group still waits for its last child.
+    let busy = Order::Busy(4 * SECOND);
+    actor(&tree, "slow").tell(busy).await.unwrap();
+    occupy(&tree).await;
+    crash(&tree, "b").await;
+    sleep(10 * SECOND).await;
+    assert_eq!(log.take(), "+a -a +a queued");
+}
+
+#[tokio::test(start_paused = true)]
+async fn transient_subtree_keeps_its_queues_if_a_change_meets_its_recycling() {
+    let log = Log::default();
+    let subtree = transient_subtree(&log).recycle(Recycle::new().age(SECOND));
+    let app = Supervisor::one_for_one("app").child(subtree);
+    let tree = start(app.clone()).await;
+
+    occupy(&tree).await;
+    sleep(SECOND).await;
+    tree.change(app).await.unwrap();
+    sleep(SECOND).await;
+    assert_eq!(log.take(), "+a -a +a queued");
 }

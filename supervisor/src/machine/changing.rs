@@ -89,11 +89,7 @@ impl<H, R: Reason> Machine<H, R> {
                     self.children.set_specified(key, !spec.leaves());
                     // A child supervisor must know the restart type for its next exit. If it is
                     // stopping, it has already received the type that applies to this stop.
-                    if self
-                        .children
-                        .get(key)
-                        .is_some_and(|child| child.status() != Status::Stopping)
-                    {
+                    if !self.is_asked_to_exit(key) {
                         self.tell_own_restart(key, spec.restart);
                     }
                     outcome.changed.push(spec.id.clone());
@@ -102,6 +98,15 @@ impl<H, R: Reason> Machine<H, R> {
             }
         }
         Ok(outcome)
+    }
+
+    /// Returns whether a stop, a drain or a renewal is ending the child's incarnation.
+    fn is_asked_to_exit(&self, key: ChildKey) -> bool {
+        self.children.get(key).is_some_and(|child| {
+            child.status() == Status::Stopping
+                || self.is_finished_with(key)
+                || self.is_asked_to_renew(key, child.generation)
+        })
     }
 
     /// Replaces a child's specification, and keeps what the supervisor has learned about the child.

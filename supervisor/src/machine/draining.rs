@@ -133,6 +133,7 @@ impl<H, R: Reason> Machine<H, R> {
         let after = (self.flags.strategy == Strategy::RestForOne).then_some(origin);
         for key in self.intake_after(after) {
             if self.is_running(key) {
+                self.tell_own_restart(key, self.restart_in_group(key));
                 self.command_end(key);
             }
         }

@@ -95,14 +95,9 @@ impl<H, R: Reason> Machine<H, R> {
             let unhandled_exit = self
                 .visit(key)
                 .and_then(|child| child.ended_with.as_ref().map(R::class));
-            // A temporary child is not restarted with the group.
-            let restart_after = match self.visit(key).map(|child| child.spec.restart) {
-                Some(Restart::Temporary) => Restart::Temporary,
-                _ => Restart::Permanent,
-            };
 
             // If the child has to be awaited, its exit resumes this loop.
-            match self.stop(key, restart_after, now) {
+            match self.stop(key, self.restart_in_group(key), now) {
                 Stopping::Waits => {
                     self.activity = Activity::StopGroup {
                         origin,
@@ -132,6 +127,15 @@ impl<H, R: Reason> Machine<H, R> {
             }
             // The end of the origin's pause stops the group once more, and then starts it.
             AfterGroupStop::Wait => self.activity = Activity::Idle,
+        }
+    }
+
+    /// Returns the restart type for a child that a group restart stops. Only a temporary child is
+    /// not restarted with the group.
+    pub(super) fn restart_in_group(&self, key: ChildKey) -> Restart {
+        match self.children.get(key).map(|child| child.spec.restart) {
+            Some(Restart::Temporary) => Restart::Temporary,
+            _ => Restart::Permanent,
         }
     }
 

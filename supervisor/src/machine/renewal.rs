@@ -273,7 +273,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    fn is_asked_to_renew(&self, key: ChildKey, generation: u64) -> bool {
+    pub(super) fn is_asked_to_renew(&self, key: ChildKey, generation: u64) -> bool {
         self.renewals.latest == Some((key, generation))
             || self.renewals.deferred.get(&key) == Some(&generation)
     }
