@@ -357,3 +357,17 @@ async fn transient_subtree_keeps_its_queues_if_a_change_meets_its_recycling() {
     sleep(SECOND).await;
     assert_eq!(log.take(), "+a -a +a queued");
 }
+
+#[tokio::test(start_paused = true)]
+async fn backoff_of_a_recycled_child_does_not_hold_up_the_next_recycling() {
+    let log = Log::default();
+    let first = quiet("a").recycle(Recycle::new().age(10 * SECOND));
+    let first = first.backoff(Backoff::constant(3600 * SECOND));
+    let second = puppet("b", &log).recycle(Recycle::new().age(20 * SECOND));
+    let tree = start(Supervisor::one_for_one("app").children([first, second])).await;
+
+    sleep(11 * SECOND).await;
+    crash(&tree, "a").await;
+    sleep(10 * SECOND).await;
+    assert_eq!(log.take(), "+b -b +b");
+}

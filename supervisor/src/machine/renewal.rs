@@ -83,6 +83,9 @@ impl ChildSpec {
 impl<H, R: Reason> Machine<H, R> {
     /// Schedules the first renewal check for an incarnation that has just started.
     pub(super) fn expect_renewal(&mut self, key: ChildKey, now: Duration) {
+        // The child's renewal is complete, so a later failure must not hold up the next one.
+        self.renewals.latest.take_if(|(latest, _)| *latest == key);
+
         let random_share = SPREAD * share(self.random.next_u64());
         let Some(child) = self.children.get(key) else {
             return;
