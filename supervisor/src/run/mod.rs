@@ -15,6 +15,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
+use futures_util::future::{FusedFuture, FutureExt};
 use tokio::task_local;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ExitReason, Failure, plumbing::HeldRoots};
@@ -65,7 +66,7 @@ pub(crate) fn begins(tree: &Tree) {
 ///   it is 1, and another start may succeed.
 /// - **On `SIGTERM` or Ctrl-C**, a start in progress is cancelled, and all trees that `start` has
 ///   started are stopped in reverse order. The exit code is 0.
-/// - **On another signal during the shutdown**, everything is killed. The exit code is 1.
+/// - **On a second signal**, everything is killed. The exit code is 1.
 /// - **If the tree exits on its own**, the exit code is 1 if it gave up, crashed or was killed,
 ///   and 0 otherwise.
 ///
@@ -174,7 +175,7 @@ where
     let start = nodes.during(start);
 
     // The same future covers the start and the run, so no signal is lost between them.
-    let mut first_signal = pin!(signal());
+    let mut first_signal = pin!(signal().fuse());
 
     // Poll the signal first, so that its handlers are installed before anything runs.
     let started: Result<Option<Tree>, Failure> = tokio::select! {
@@ -184,13 +185,14 @@ where
     };
 
     // A start that failed or was interrupted may have started trees too, so every case stops them.
-    let mut trees = std::mem::take(&mut *begun.locked());
-    match started {
+    let begun = std::mem::take(&mut *begun.locked());
+    let mut trees = without_failed_starts(begun).await;
+    let failure = match started {
         Ok(Some(tree)) => {
             let failure = tokio::select! {
                 _ = tree.wait() => None,
                 // An error is impossible here, because it would have failed the start.
-                _ = first_signal => None,
+                _ = &mut first_signal => None,
                 failure = nodes.failed() => Some(failure),
             };
 
@@ -199,44 +201,67 @@ where
                 .iter()
                 .any(|begun| Arc::ptr_eq(&begun.cell, &tree.cell));
             trees.extend((!is_known).then_some(tree));
-            End {
-                failure,
-                ..stop(trees, &nodes, &signal).await
-            }
+            failure
         }
         // A signal interrupted the start, or the program has no tree to wait for.
-        Ok(None) => stop(trees, &nodes, &signal).await,
-        Err(failure) => End {
-            failure: Some(failure),
-            ..stop(trees, &nodes, &signal).await
-        },
+        Ok(None) => None,
+        Err(failure) => Some(failure),
+    };
+
+    // If the program ends for another reason, the first signal only asks for the same.
+    let second_signal = async {
+        if !first_signal.is_terminated() {
+            first_signal.await?;
+        }
+        signal().await
+    };
+    End {
+        failure,
+        ..stop(&trees, &nodes, second_signal).await
     }
 }
 
+/// Removes the trees that have failed to start. The program has handled or returned their errors.
+async fn without_failed_starts(begun: Vec<Tree>) -> Vec<Tree> {
+    let mut trees = Vec::new();
+    for tree in begun {
+        let has_failed = tree.cell.has_ended()
+            && matches!(tree.cell.started().await, Err(StartError::Child { .. }));
+        trees.extend((!has_failed).then_some(tree));
+    }
+    trees
+}
+
+/// Stops the trees in reverse order and then the nodes, or kills the trees at the second signal.
 async fn stop(
-    trees: Vec<Tree>,
+    trees: &[Tree],
     nodes: &HeldRoots,
-    signal: &impl AsyncFn() -> io::Result<()>,
+    second_signal: impl Future<Output = io::Result<()>>,
 ) -> End {
-    let mut end = End::default();
     let in_order = async {
         for tree in trees.iter().rev() {
-            end.reports
-                .push((tree.path().clone(), tree.shutdown().await));
+            tree.shutdown().await;
         }
         nodes.shutdown().await;
     };
-    tokio::select! {
-        () = in_order => {}
-        Ok(()) = signal() => {
-            trees.iter().for_each(Tree::kill);
-            for tree in &trees {
-                tree.wait().await;
-            }
-            end.is_killed = true;
-        }
+    let is_killed = tokio::select! {
+        () = in_order => false,
+        Ok(()) = second_signal => true,
+    };
+    if is_killed {
+        trees.iter().for_each(Tree::kill);
     }
-    end
+
+    // A root keeps its report, so this only waits for the trees that were killed.
+    let mut reports = Vec::new();
+    for tree in trees.iter().rev() {
+        reports.push((tree.path().clone(), tree.shutdown().await));
+    }
+    End {
+        failure: None,
+        reports,
+        is_killed,
+    }
 }
 
 #[cfg(test)]
@@ -360,5 +385,58 @@ mod tests {
     async fn a_program_with_nothing_to_run_ends_at_once() {
         let end = until_the_end(async { Ok(None) }, async || std::future::pending().await).await;
         assert_eq!((end.code(), end.to_string()), (0, String::new()));
+    }
+
+    /// Returns a source of termination signals that sends one, after ten seconds.
+    fn one_signal() -> impl AsyncFn() -> io::Result<()> {
+        let at = Instant::now() + Duration::from_secs(10);
+        async move || {
+            if Instant::now() >= at {
+                std::future::pending::<()>().await;
+            }
+            tokio::time::sleep_until(at).await;
+            Ok(())
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn failed_start_that_the_program_has_retried_is_no_failure() {
+        let start = async {
+            let system = System::new("test");
+            let first = Supervisor::one_for_one("app").child(fails(Failure::msg("later")));
+            assert!(first.start(&system).await.is_err());
+            Ok(Supervisor::one_for_one("app").start(&system).await?)
+        };
+        let end = until_the_end(start, one_signal()).await;
+        assert_eq!(end.code(), 0, "{end}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn first_signal_does_not_kill_trees_that_are_stopping_already() {
+        let start = async {
+            let system = System::new("test");
+            let store = Supervisor::one_for_one("store").child(slow());
+            store.start(&system).await?;
+
+            let job = Child::future("job", || sleep(Duration::from_millis(9500)));
+            let app = Supervisor::one_for_one("app")
+                .auto_shutdown(crate::AutoShutdown::AnySignificant)
+                .child(job.restart(crate::Restart::Transient).significant(true));
+            Ok(app.start(&system).await?)
+        };
+        let end = until_the_end(start, one_signal()).await;
+        assert_eq!(end.code(), 0, "{end}");
+    }
+
+    #[test]
+    fn future_of_run_is_send() {
+        fn is_send(_: impl Send) {}
+        is_send(run(async { Ok(None) }));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn kill_by_a_second_signal_is_reported() {
+        let (end, _) = run_with(forever(), &[10, 10]).await;
+        assert!(end.to_string().starts_with("/app ended (killed"), "{end}");
     }
 }
