@@ -2,9 +2,11 @@
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
+use serde::de::DeserializeOwned;
 use treewarden_base::config::{Error, Field, Place};
 
 use super::place::{ConfigError, Origin};
+use super::{declared, rules::as_variable};
 
 /// The separator between the names in a variable.
 const SEPARATOR: &str = "__";
@@ -41,8 +43,9 @@ impl Document {
         Ok(document)
     }
 
-    /// Applies the variables whose names start with `prefix` and two underscores.
-    pub(super) fn add_variables(
+    /// Applies the variables whose names start with `prefix` and two underscores. `T` is the type of
+    /// the program's own settings.
+    pub(super) fn add_variables<T: DeserializeOwned>(
         &mut self,
         prefix: &str,
         variables: impl IntoIterator<Item = (String, String)>,
@@ -64,11 +67,32 @@ impl Document {
                 let field = Field::untyped(name, Place::Variable(variable.into()), &text);
                 self.tree_variables.push((path.to_vec(), field));
             } else {
+                let names = self.spelled_as_fields::<T>(names);
                 let set = self.root.set_variable(&names, &variable, &text);
                 set.map_err(|error| self.error(&error, ""))?;
             }
         }
         Ok(())
+    }
+
+    /// Replaces the names in a variable with those of the fields that they stand for, such as
+    /// `listen_port` with `listen-port`. A name that fits no field is kept.
+    fn spelled_as_fields<T: DeserializeOwned>(&self, names: Names) -> Names {
+        let mut spelled = Names::new();
+        let mut written = self.root.children();
+        for name in names {
+            let declared = declared::fields::<T>(&spelled).iter().copied();
+            let known = written.iter().map(|field| &*field.name).chain(declared);
+
+            // An exact match takes precedence.
+            let fitting = known.filter(|known| as_variable(known) == as_variable(&name));
+            let name = fitting.min_by_key(|known| *known != name).unwrap_or(&name);
+
+            let section = written.iter().find(|field| field.name == name);
+            written = section.map_or(&[], Field::children);
+            spelled.push(name.to_owned());
+        }
+        spelled
     }
 
     pub(super) fn origin(&self, place: &Place) -> Origin {

@@ -66,7 +66,7 @@ impl Part {
 }
 
 /// Converts a name to its form in an environment variable.
-fn as_variable(name: &str) -> String {
+pub(super) fn as_variable(name: &str) -> String {
     let letters = name.chars().map(|c| {
         if c.is_alphanumeric() {
             c.to_uppercase().to_string()

@@ -1,6 +1,8 @@
 //! Prints all settings as TOML. Overridden values show their origin, and defaults are commented
 //! out. It does no I/O.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
 
 use super::{
@@ -23,9 +25,14 @@ fn line(field: &str, value: &str, place: Option<&Origin>) -> String {
 
 /// Formats the program's own settings.
 pub(super) fn own(own: &impl Serialize, places: &Places) -> String {
+    let fields = match typed::fields(own) {
+        Ok(fields) => fields,
+        Err(error) => return format!("# the program's settings do not fit into TOML: {error}\n"),
+    };
+
     let mut text = String::new();
     let mut section = Names::new();
-    for (names, value) in typed::fields(own) {
+    for (names, value) in fields {
         let Some((name, sections)) = names.split_last() else {
             continue;
         };
@@ -61,9 +68,12 @@ pub(super) fn tree(nodes: &[Node]) -> String {
 /// Appends the section of the node at `path` to `text`, followed by those of its descendants.
 /// `nodes` has all nodes of the tree.
 fn write(path: &str, nodes: &[Node], text: &mut String) {
-    // A nested supervisor has two nodes: one as a supervisor and one as a child.
+    // A nested supervisor has two nodes: one as a supervisor and one as a child. Dynamic children
+    // may share a path, and a section can have each field only once.
     let own = nodes.iter().filter(|node| node.path == path);
-    let settings: Vec<_> = own.flat_map(|node| node.settings.clone()).collect();
+    let mut settings: Vec<_> = own.flat_map(|node| node.settings.clone()).collect();
+    let mut fields = BTreeSet::new();
+    settings.retain(|shown| fields.insert(shown.field));
     *text += &section(path, &settings);
 
     let is_below = |node: &&Node| {

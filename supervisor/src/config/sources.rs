@@ -112,7 +112,7 @@ impl Sources {
             }
         };
         if let Some((prefix, variables)) = self.environment {
-            document.add_variables(&prefix, readable(&prefix, variables)?)?;
+            document.add_variables::<T>(&prefix, readable(&prefix, variables)?)?;
         }
         let rules = rules::take(&mut document)?;
         Ok(Config {

@@ -526,3 +526,49 @@ async fn restart_delay_keeps_the_healthy_time_of_the_program() {
     let tree = tree.start(&System::new("test")).await.expect("it starts");
     assert!(timeout(100 * SECOND, tree.wait()).await.is_err());
 }
+
+#[test]
+fn variable_finds_a_field_whose_name_has_other_characters() {
+    #[derive(Debug, Serialize, Deserialize)]
+    #[serde(rename_all = "kebab-case")]
+    struct Renamed {
+        listen_port: u16,
+        bank_limits: std::collections::BTreeMap<String, u32>,
+    }
+
+    let variables = [
+        ("SHOP__LISTEN_PORT", "80"),
+        ("SHOP__BANK_LIMITS__BIG_BANK", "2"),
+    ];
+    let sources = Sources::new().text("[bank-limits]\nBig-Bank = 1");
+    let config = sources.variables("SHOP", variables).read::<Renamed>();
+    let config = config.expect("it is valid");
+    assert_eq!(config.listen_port, 80);
+    assert_eq!(config.bank_limits, [("Big-Bank".into(), 2)].into());
+}
+
+#[tokio::test(start_paused = true)]
+async fn dynamic_children_with_one_id_are_shown_once() {
+    let room = || Child::future("room", std::future::pending::<()>);
+    let tree = Supervisor::dynamic("shop").children([room(), room()]);
+    let config = read("[tree.\"/shop/room\"]\nshutdown = \"9s\"", &[]).expect("it is valid");
+    let shown = config.show(&tree).expect("the tree fits");
+    assert_eq!(shown.matches("shutdown =").count(), 1, "{shown}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn show_says_why_it_omits_the_settings_of_the_program() {
+    #[derive(Serialize, Deserialize)]
+    struct Unlimited {
+        #[serde(default = "no_limit")]
+        limit: u64,
+    }
+
+    fn no_limit() -> u64 {
+        u64::MAX
+    }
+
+    let config = Sources::new().read::<Unlimited>().expect("it is valid");
+    let shown = config.show(&shop()).expect("the tree fits");
+    assert!(shown.starts_with("# the program's settings"), "{shown}");
+}

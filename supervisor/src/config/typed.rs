@@ -130,7 +130,7 @@ fn names_to(track: Track) -> Names {
 }
 
 /// The fields of a value that can be written as TOML, with the names that lead to them.
-pub(super) fn fields(own: &impl Serialize) -> Vec<(Names, Value)> {
+pub(super) fn fields(own: &impl Serialize) -> Result<Vec<(Names, Value)>, toml::ser::Error> {
     fn collect(table: Table, names: &mut Names, fields: &mut Vec<(Names, Value)>) {
         // In TOML a section header ends the enclosing section, so plain fields come first.
         let (sections, values): (Vec<_>, Vec<_>) =
@@ -145,8 +145,6 @@ pub(super) fn fields(own: &impl Serialize) -> Vec<(Names, Value)> {
         }
     }
     let mut fields = Vec::new();
-    // A type that is not a table has no fields.
-    let table = Table::try_from(own).unwrap_or_default();
-    collect(table, &mut Names::new(), &mut fields);
-    fields
+    collect(Table::try_from(own)?, &mut Names::new(), &mut fields);
+    Ok(fields)
 }
