@@ -32,19 +32,27 @@ impl Crashes {
     ) -> Option<Crashes> {
         let mut log = RestartLog::new(intensity);
         let mut now = Duration::ZERO;
+
+        // If each series counts as a healthy run, every failure is the first in a row.
+        let is_healthy = backoff.is_some_and(|backoff| self.take >= backoff.reset_after);
         for failure in 1..=FAILURES_MAX {
             now = now.saturating_add(self.take);
-            let in_a_row = backoff.and_then(|backoff| backoff.max_consecutive);
+            let (in_a_row, failing_for) = if is_healthy {
+                (1, Duration::ZERO)
+            } else {
+                (failure, now.saturating_sub(self.take))
+            };
+            let most_in_a_row = backoff.and_then(|backoff| backoff.max_consecutive);
             let for_long = backoff.and_then(|backoff| backoff.give_up_after);
             let gives_up = !log.admits(now)
-                || in_a_row.is_some_and(|most| failure > most)
-                || for_long.is_some_and(|longest| now >= longest);
+                || most_in_a_row.is_some_and(|most| in_a_row > most)
+                || for_long.is_some_and(|longest| failing_for >= longest);
             if gives_up {
                 let count = self.count.saturating_mul(failure.into());
                 return Some(Crashes { count, take: now });
             }
             // Jitter only shortens a delay, so the maximum jitter gives the shortest delay.
-            let delay = backoff.map(|backoff| backoff.delay(failure, u64::MAX));
+            let delay = backoff.map(|backoff| backoff.delay(in_a_row, u64::MAX));
             now = now.saturating_add(delay.unwrap_or_default());
         }
         None
@@ -102,5 +110,16 @@ mod tests {
             count(Crashes::ONE.until_given_up(intensity(5, 10), Some(&slow.max_consecutive(7)))),
             Some(8)
         );
+    }
+
+    #[test]
+    fn healthy_runs_never_exceed_the_limits_of_a_backoff() {
+        let series = Crashes {
+            count: 6,
+            take: 5 * SECOND,
+        };
+        let backoff = Backoff::constant(SECOND).max_consecutive(3);
+        let backoff = backoff.give_up_after(60 * SECOND);
+        assert_eq!(series.until_given_up(intensity(1, 3), Some(&backoff)), None);
     }
 }
