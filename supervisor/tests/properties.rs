@@ -1,5 +1,5 @@
 //! A randomized test of the machine's invariants, with events that arrive late, out of order, twice
-//! or never.
+//! or never. At the end of a run the faults cease, and each child that should run has to start.
 //!
 //! `TREEWARDEN_SEED=N` sets the first seed, and `TREEWARDEN_WORLDS=N` sets the number of runs.
 
@@ -9,14 +9,48 @@ use std::time::Duration;
 
 use treewarden_base::random::Random;
 use treewarden_supervisor::machine::{
-    AutoShutdown, Backoff, CallId, ChildKey, ChildSpec, Command, Event, Extras, Flags, Intensity,
-    Machine, Report, Request, Restart, Shutdown, Strategy, Target, Timer,
+    AdminError, Answer, AutoShutdown, Backoff, CallId, ChildKey, ChildSpec, Command, Event,
+    ExitClass, Extras, Flags, Intensity, Machine, Reason, Report, Request, Restart,
+    RestartDecision, Shutdown, Strategy, Target, Timer,
 };
-use treewarden_test_script::Outcome;
 
 use treewarden_supervisor::{Need, Recycle};
 
 type Happening = Event<(), Outcome>;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Outcome {
+    Normal,
+    Shutdown,
+    Killed,
+    Error,
+    PermanentError,
+}
+
+impl Outcome {
+    const ALL: [Self; 5] = [
+        Self::Normal,
+        Self::Shutdown,
+        Self::Killed,
+        Self::Error,
+        Self::PermanentError,
+    ];
+}
+
+impl Reason for Outcome {
+    fn class(&self) -> ExitClass {
+        match self {
+            Self::Normal => ExitClass::Normal,
+            Self::Shutdown => ExitClass::Shutdown,
+            Self::Killed => ExitClass::Killed,
+            Self::Error | Self::PermanentError => ExitClass::Failure,
+        }
+    }
+
+    fn is_permanent(&self) -> bool {
+        *self == Self::PermanentError
+    }
+}
 
 fn pick<T: Clone>(random: &mut Random, from: &[T]) -> T {
     from[random.below(from.len())].clone()
@@ -27,12 +61,31 @@ fn remove<T>(random: &mut Random, from: &mut Vec<T>) -> Option<T> {
 }
 
 /// The state of a child, as derived from the machine's commands.
-#[derive(Default)]
 struct Seen {
+    spec: ChildSpec,
     generation: u64,
     is_live: bool,
     is_told_to_end: bool,
     is_renewed: bool,
+    /// Whether the child has started, and has neither ended for good nor been terminated since.
+    should_run: bool,
+    /// Whether its latest incarnation has failed, so that a group may wait for it.
+    has_failed: bool,
+    /// Whether any child has had to be restarted since this incarnation began.
+    has_seen_failure: bool,
+}
+
+impl Seen {
+    fn is_intake(&self) -> bool {
+        let extras = self.spec.extras.as_ref();
+        extras.is_some_and(|extras| extras.is_intake)
+    }
+
+    /// Returns whether a restart would lose or repeat the child's work.
+    fn is_job(&self) -> bool {
+        let extras = self.spec.extras.as_ref();
+        self.spec.restart == Restart::Temporary || extras.is_some_and(|extras| extras.stands_alone)
+    }
 }
 
 struct World {
@@ -51,6 +104,18 @@ struct World {
     restarts: Vec<Duration>,
     calls: HashSet<u64>,
     calls_made: u64,
+    /// The children that pending calls terminate.
+    terminations: HashMap<u64, Target>,
+    /// The child whose start has gone wrong last, and whether it should have run before that.
+    unstarted: Option<(ChildKey, bool)>,
+    /// The children whose failed start has not led to a decision yet.
+    retried: HashSet<ChildKey>,
+    /// Whether all children behave from now on.
+    is_calm: bool,
+    /// Whether time passes slowly, so that many calls and exits fall into one backoff.
+    is_busy: bool,
+    is_ready: bool,
+    is_ending: bool,
     was_killed: bool,
     has_ended: bool,
 }
@@ -60,7 +125,7 @@ impl World {
         let mut random = Random::new(seed.wrapping_mul(0xD134_2543_DE82_EF95));
         let flags = Flags {
             intensity: Intensity {
-                limit: random.below(6) as u32,
+                limit: pick(&mut random, &[0, 1, 2, 3, 5, 100, 100, 100]),
                 period: Duration::from_millis(random.up_to(5000)),
                 ..Intensity::default()
             },
@@ -86,6 +151,7 @@ impl World {
         };
         let mut world = World {
             machine: Machine::new(flags.clone(), seed),
+            is_busy: random.one_in(2),
             random,
             flags,
             now: Duration::from_secs(1),
@@ -98,6 +164,12 @@ impl World {
             restarts: Vec::new(),
             calls: HashSet::new(),
             calls_made: 0,
+            terminations: HashMap::new(),
+            unstarted: None,
+            retried: HashSet::new(),
+            is_calm: false,
+            is_ready: false,
+            is_ending: false,
             was_killed: false,
             has_ended: false,
         };
@@ -121,7 +193,7 @@ impl World {
                 Restart::Temporary,
             ],
         );
-        let sibling = Need::child(format!("child{}", random.up_to(number)));
+        let sibling = Need::child(format!("child{}", random.up_to(number.saturating_sub(1))));
         let needs = Arc::new(Extras {
             needs: vec![sibling, Need::probe("something", || async { true })],
             ..Extras::default()
@@ -135,6 +207,15 @@ impl World {
             recycle: Some(Recycle::new().age(ms(1000)).messages(3)),
             ..Extras::default()
         });
+        let intake = Arc::new(Extras {
+            is_intake: true,
+            ..Extras::default()
+        });
+        let extras = pick(random, &[needs, alone, recycled, intake]);
+
+        // Only a few specifications are invalid.
+        let may_be_significant =
+            self.flags.auto_shutdown != AutoShutdown::Never && restart != Restart::Permanent;
         ChildSpec {
             restart,
             shutdown: pick(
@@ -145,7 +226,7 @@ impl World {
                     Shutdown::Timeout(ms(90)),
                 ],
             ),
-            significant: random.one_in(3),
+            significant: random.one_in(if may_be_significant { 2 } else { 30 }),
             start_timeout: Some(ms(200)),
             backoff: pick(
                 random,
@@ -156,10 +237,7 @@ impl World {
                     Some(Arc::new(Backoff::constant(ms(40)).max_consecutive(3))),
                 ],
             ),
-            extras: pick(
-                random,
-                &[None, None, None, Some(needs), Some(alone), Some(recycled)],
-            ),
+            extras: random.one_in(2).then_some(extras),
             ..ChildSpec::worker(format!("child{number}"))
         }
     }
@@ -167,13 +245,19 @@ impl World {
     fn step(&mut self) {
         let event = match self.random.below(20) {
             0..=8 => remove(&mut self.random, &mut self.under_way),
-            9..=11 => self.spontaneous_exit(),
+            9..=10 => self.spontaneous_exit(),
+            11 => {
+                let target = Target::Id(format!("child{}", self.random.up_to(4)).into());
+                Some(self.call(Request::RestartChild(target)))
+            }
             12 => self.stale(),
-            13..=15 => self.call(),
+            13..=15 => Some(self.random_call()),
+            16 if self.random.one_in(3) => return self.replace(),
             _ => None,
         };
         match event {
             Some(event) => self.tell(event),
+            None if self.is_busy && !self.random.one_in(8) => {}
             None => self.pass(),
         }
     }
@@ -218,9 +302,24 @@ impl World {
         (!stale.is_empty()).then(|| pick(&mut self.random, &stale))
     }
 
-    fn call(&mut self) -> Option<Happening> {
-        self.calls_made += 1;
-        let call = CallId(self.calls_made);
+    /// Deletes a child and adds it again, which moves it to the end of the start order.
+    fn replace(&mut self) {
+        let number = self.random.up_to(2);
+        let spec = Box::new(self.spec(number));
+        let target = Target::Id(spec.id.clone());
+        for request in [
+            Request::TerminateChild(target.clone()),
+            Request::DeleteChild(target),
+            Request::StartChild { spec, handle: () },
+        ] {
+            if !self.has_ended {
+                let call = self.call(request);
+                self.tell(call);
+            }
+        }
+    }
+
+    fn random_call(&mut self) -> Happening {
         let number = self.random.up_to(8);
         let mut keys: Vec<_> = self.children.keys().copied().collect();
         keys.sort_unstable();
@@ -228,7 +327,7 @@ impl World {
             Strategy::Dynamic if !keys.is_empty() => Target::Key(pick(&mut self.random, &keys)),
             _ => Target::Id(format!("child{number}").into()),
         };
-        let request = match self.random.below(6) {
+        let request = match self.random.below(7) {
             0 | 1 => Request::StartChild {
                 spec: Box::new(self.spec(number)),
                 handle: (),
@@ -236,13 +335,27 @@ impl World {
             2 => Request::TerminateChild(target),
             3 => Request::RestartChild(target),
             4 => Request::DeleteChild(target),
+            5 if !keys.is_empty() => Request::TerminateAlone(pick(&mut self.random, &keys)),
             _ => pick(
                 &mut self.random,
                 &[Request::WhichChildren, Request::CountChildren],
             ),
         };
+        self.call(request)
+    }
+
+    fn call(&mut self, request: Request<()>) -> Happening {
+        self.calls_made += 1;
+        let call = CallId(self.calls_made);
+        let terminated = match &request {
+            Request::TerminateChild(target) => Some(target.clone()),
+            Request::TerminateAlone(key) => Some(Target::Key(*key)),
+            _ => None,
+        };
+        self.terminations
+            .extend(terminated.map(|target| (call.0, target)));
         self.calls.insert(call.0);
-        Some(Event::Call { call, request })
+        Event::Call { call, request }
     }
 
     fn pass(&mut self) {
@@ -291,6 +404,7 @@ impl World {
                 self.machine.handle_mut(*child).is_some(),
                 "the key of a report is still valid: {report:?}"
             );
+            self.note_report(*child, report);
         }
 
         match command {
@@ -299,21 +413,13 @@ impl World {
                     !self.removed.contains(&child),
                     "a removed child is not started"
                 );
-                let seen = self.children.entry(child).or_default();
-                assert!(!seen.is_live, "no child is started twice");
-                assert_eq!(
-                    generation,
-                    seen.generation + 1,
-                    "generations follow one another"
-                );
-                *seen = Seen {
-                    generation,
-                    is_live: true,
-                    is_told_to_end: false,
-                    is_renewed: false,
-                };
-                let reason = Outcome::Error;
-                match self.random.below(10) {
+                self.note_start(child, generation);
+                let reason = pick(&mut self.random, &[Outcome::Error, Outcome::PermanentError]);
+
+                // Most supervisors should get past their first start.
+                let odds = if self.is_ready { 8 } else { 40 };
+                match self.random.below(odds) {
+                    _ if self.is_calm => self.under_way.push(Event::Started { child, generation }),
                     0 => self.under_way.push(Event::StartFailed {
                         child,
                         generation,
@@ -330,7 +436,7 @@ impl World {
                 if !self.random.one_in(4) {
                     let reason = pick(
                         &mut self.random,
-                        &[Outcome::Shutdown, Outcome::Shutdown, Outcome::Panic],
+                        &[Outcome::Shutdown, Outcome::Shutdown, Outcome::Error],
                     );
                     self.answer_end(child, generation, reason);
                 }
@@ -353,9 +459,11 @@ impl World {
                 );
                 self.removed.insert(child);
             }
-            Command::Reply { call, .. } => {
-                assert!(self.calls.remove(&call.0), "a call is answered once")
+            Command::Reply { call, result } => {
+                assert!(self.calls.remove(&call.0), "a call is answered once");
+                self.note_reply(call, &result);
             }
+            Command::Ready => self.is_ready = true,
             Command::Renew { child, generation } => {
                 let is_on_the_way = |seen: &Seen| seen.is_live && seen.is_renewed;
                 assert!(
@@ -370,7 +478,7 @@ impl World {
                 seen.is_renewed = true;
                 let reason = pick(
                     &mut self.random,
-                    &[Outcome::Shutdown, Outcome::Normal, Outcome::Panic],
+                    &[Outcome::Shutdown, Outcome::Normal, Outcome::Error],
                 );
                 self.under_way.push(Event::Exited {
                     child,
@@ -385,8 +493,8 @@ impl World {
                 memory: None,
             }),
             Command::Look { child, generation } => {
-                let missing = self.random.one_in(2).then(|| "something".into());
-                if !self.random.one_in(8) {
+                let missing = (!self.is_calm && self.random.one_in(2)).then(|| "something".into());
+                if self.is_calm || !self.random.one_in(8) {
                     self.under_way.push(Event::Looked {
                         child,
                         generation,
@@ -414,8 +522,143 @@ impl World {
             Command::SetOwnRestart { .. }
             | Command::Mark { .. }
             | Command::DiscardQueue { .. }
-            | Command::Ready
             | Command::Report { .. } => {}
+        }
+    }
+
+    fn note_start(&mut self, child: ChildKey, generation: u64) {
+        let before = self.children.get(&child);
+        assert!(
+            before.is_none_or(|seen| !seen.is_live),
+            "no child is started twice"
+        );
+        assert_eq!(
+            generation,
+            before.map_or(0, |seen| seen.generation) + 1,
+            "generations follow one another"
+        );
+
+        let known = self.machine.child(child).expect("it is still there");
+        let seen = Seen {
+            spec: known.spec().clone(),
+            generation,
+            is_live: true,
+            is_told_to_end: false,
+            is_renewed: false,
+            should_run: before.is_some_and(|seen| seen.should_run),
+            has_failed: false,
+            has_seen_failure: false,
+        };
+        self.children.insert(child, seen);
+        self.retried.remove(&child);
+    }
+
+    /// Derives from a report which children should run.
+    fn note_report(&mut self, child: ChildKey, report: &Report<Outcome>) {
+        let seen = self.children.get_mut(&child).expect("it was started");
+        match report {
+            Report::Started { .. } => seen.should_run = true,
+            Report::Exited { reason, .. } => {
+                let decision = seen.spec.restart.decide(reason.class());
+                seen.should_run = decision == RestartDecision::Restart;
+                seen.has_failed = seen.should_run;
+            }
+            Report::StartFailed { reason, .. } => {
+                self.unstarted = Some((child, seen.should_run));
+                self.retried.insert(child);
+                seen.should_run &= !reason.is_permanent();
+                seen.has_failed = true;
+            }
+            Report::Ignored { .. } => {
+                self.unstarted = Some((child, seen.should_run));
+                seen.should_run = false;
+            }
+
+            Report::Restarting { .. } | Report::Waiting { .. } => {
+                self.retried.remove(&child);
+                for seen in self.children.values_mut() {
+                    seen.has_seen_failure = true;
+                }
+            }
+            Report::Escalated { .. } => self.is_ending = true,
+            Report::AutoShutdown { .. } if !self.is_ending => {
+                self.is_ending = true;
+
+                // As in OTP, the rest of a group does not count between a failed start and its retry.
+                let awaits_all = self.flags.auto_shutdown == AutoShutdown::AllSignificant;
+                let is_left = self.wanted().any(|seen| seen.spec.significant);
+                assert!(
+                    !(awaits_all && is_left && self.retried.is_empty()),
+                    "no significant child is left at an automatic shutdown"
+                );
+            }
+            _ => {}
+        }
+    }
+
+    /// Derives from the reply to a call which children should run.
+    fn note_reply(&mut self, call: CallId, result: &Result<Answer, AdminError<Outcome>>) {
+        // A call that has not started its child has changed nothing.
+        if let Ok(Answer::Ignored) | Err(AdminError::StartFailed(_)) = result {
+            let (child, should_run) = self.unstarted.expect("it was reported");
+            let seen = self.children.get_mut(&child).expect("it was started");
+            seen.should_run = should_run;
+            seen.has_failed = false;
+            self.retried.remove(&child);
+        }
+
+        let Some(target) = self.terminations.remove(&call.0).filter(|_| result.is_ok()) else {
+            return;
+        };
+        let mut cancels_group = false;
+        for (key, seen) in &mut self.children {
+            if target == Target::Key(*key) || target == Target::Id(seen.spec.id.clone()) {
+                seen.should_run = false;
+                cancels_group |= std::mem::take(&mut seen.has_failed);
+            }
+        }
+        if cancels_group && self.flags.strategy.restarts_siblings() {
+            for seen in self.children.values_mut() {
+                seen.should_run &= seen.is_live;
+            }
+        }
+    }
+
+    /// Returns the children that should run.
+    fn wanted(&self) -> impl Iterator<Item = &Seen> {
+        let children = self.children.iter();
+        let present = children.filter(|(key, _)| !self.removed.contains(key));
+        present.map(|(_, seen)| seen).filter(|seen| seen.should_run)
+    }
+
+    /// Returns whether a restart waits for a sibling that only a call would start.
+    fn is_blocked(&self) -> bool {
+        self.machine.children_in_start_order().any(|(_, child)| {
+            let sibling = child
+                .waits_for()
+                .and_then(|id| self.machine.child_by_id(id));
+            sibling.is_some_and(|key| !self.children[&key].should_run)
+        })
+    }
+
+    /// Ends all faults, and checks that the children which should run do, and that calls return.
+    fn recover(&mut self) {
+        self.is_calm = true;
+        for _ in 0..1000 {
+            let all_run = self.wanted().all(|seen| seen.is_live) || self.is_blocked();
+            if self.has_ended || all_run && self.calls.is_empty() {
+                return;
+            }
+            self.advance();
+        }
+        panic!("each child that should run does, and each call is answered");
+    }
+
+    /// Delivers a response of a child, or else lets time pass.
+    fn advance(&mut self) {
+        match remove(&mut self.random, &mut self.under_way) {
+            Some(event) => self.tell(event),
+            None => self.pass(),
         }
     }
 
@@ -426,9 +669,16 @@ impl World {
             seen.is_live && seen.generation == generation,
             "only what lives is told to end"
         );
-        if in_order {
+        let is_new_job = seen.is_job() && seen.should_run && generation == 1;
+        if is_new_job && self.is_ready && !self.is_ending && self.terminations.is_empty() {
+            assert!(
+                seen.has_seen_failure,
+                "a job is not stopped for a failure that came before it"
+            );
+        }
+        if in_order && !seen.is_intake() {
             let ending = |(key, seen): (&ChildKey, &Seen)| {
-                *key != child && seen.is_live && seen.is_told_to_end
+                *key != child && seen.is_live && seen.is_told_to_end && !seen.is_intake()
             };
             assert!(
                 !self.children.iter().any(ending),
@@ -471,6 +721,7 @@ impl World {
 
     /// Shuts down or kills the machine, and checks that every call is answered.
     fn end(&mut self) {
+        self.is_ending = true;
         if !self.has_ended {
             let kill = self.random.one_in(4);
             self.tell(if kill { Event::Kill } else { Event::Shutdown });
@@ -479,9 +730,13 @@ impl World {
         while !self.has_ended {
             patience -= 1;
             assert!(patience > 0, "the end comes");
-            match remove(&mut self.random, &mut self.under_way) {
-                Some(event) => self.tell(event),
-                None => self.pass(),
+
+            // Calls, exits and further commands to end also arrive during a stop.
+            match self.random.below(40) {
+                0 => self.tell(Event::Kill),
+                1 => self.tell(Event::Shutdown),
+                2..20 => self.step(),
+                _ => self.advance(),
             }
         }
         assert_eq!(self.calls.len(), 0, "all calls are answered");
@@ -531,6 +786,11 @@ fn invariants_hold_under_random_events() {
                     break;
                 }
                 world.step();
+            }
+
+            // The other runs end in the middle of whatever is under way.
+            if !world.random.one_in(3) {
+                world.recover();
             }
             world.end();
         });

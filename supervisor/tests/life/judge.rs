@@ -165,6 +165,10 @@ impl Shown {
         path == ROOT || self.0.get(path).is_some_and(|state| state == "running")
     }
 
+    fn is_stopped(&self, path: &str) -> bool {
+        self.0.get(path).is_some_and(|state| state == "stopped")
+    }
+
     fn is_settled(&self, path: &str) -> bool {
         self.0
             .get(path)
@@ -223,7 +227,7 @@ fn judge_children(world: &World, shown: &Shown) -> Result<(Running, BTreeSet<Str
             && node
                 .needs
                 .as_ref()
-                .is_some_and(|id| !shown.runs(&sibling(id)))
+                .is_some_and(|id| shown.is_stopped(&sibling(id)))
     };
     let blocked = nodes.values().filter(is_blocked);
     let blocked: BTreeSet<_> = blocked

@@ -23,7 +23,8 @@ pub(super) enum Operation {
     Kill(String),
     ShutDown(String),
     Terminate(String),
-    Restart(String),
+    /// Starts a child, and optionally makes that start go wrong.
+    Restart(String, Option<BadStart>),
     Delete(String),
     Add(Node),
     /// Deletes a listed child, and adds another with its ID.
@@ -83,7 +84,8 @@ impl Operation {
             8 => Self::Kill(pick(random, &[&child, focus]).into()),
             9 => Self::ShutDown(focus.into()),
             10 => Self::Terminate(pick(random, &[&child, &child, focus]).into()),
-            11..=12 => Self::Restart(pick(random, &[&child, focus]).into()),
+            11 => Self::Restart(pick(random, &[&child, focus]).into(), None),
+            12 => Self::Restart(child, Some(bad_start)),
             13 => Self::Delete(child),
             14 => Self::Add(know(Node::random(random, new_path, false))),
             15 if plan.strategy != Strategy::Dynamic => Self::Replace(node),
@@ -152,7 +154,8 @@ impl Operation {
                 }
             }
             Self::Terminate(path) => terminate(&world, &path).await,
-            Self::Restart(path) => {
+            Self::Restart(path, start) => {
+                *world.probes.of(&path).next_start.lock().unwrap() = start;
                 world.note(|facts| facts.of(&path).may_be_started = true);
                 if let Some((parent, child)) = find(tree, &path).await {
                     let _ = parent.restart_child(child).await;
