@@ -297,6 +297,13 @@ impl SingletonElection {
         self.agent.state() == State::Alive && steps_down && !self.runs_elsewhere()
     }
 
+    /// Resolves when this node has lost its majority, so that a successor does not wait for the work.
+    /// Await it while the work stops, because no command follows a `Stop`. Cancel safe.
+    #[doc(hidden)]
+    pub async fn lost_contact(&self) {
+        self.contact.lost().await;
+    }
+
     /// Resolves when the lease has expired, so that another member may start the singleton. The
     /// caller must then kill any work that is still running.
     ///
@@ -457,17 +464,18 @@ impl SingletonElection {
         let is_host = host.as_ref() == Some(&me);
         let may_ask = self.claim.is_some() && oldest.as_ref() == Some(&me);
         let is_my_turn = is_host || may_ask || self.machine.stands_in();
-        let part = match host {
-            _ if is_my_turn => Part::Host,
-            Some(host) if heir.as_ref() == Some(&me) => Part::Heir(host),
+        let part = match &host {
+            _ if is_my_turn || self.is_running => Part::Host,
+            Some(host) if heir.as_ref() == Some(&me) => Part::Heir(host.clone()),
             _ => Part::Bystander,
         };
         let rests = part == Part::Bystander && !self.machine.is_working();
         self.rests_until = rests.then(|| Instant::now() + BYSTANDERS_PAUSE);
 
         // Depending on the part, a background task monitors the contact with a majority, the
-        // current host, or nothing.
-        self.contact.set_heir(heir.filter(|heir| *heir != me));
+        // current host, or nothing. A holder that hands over is followed by the new host.
+        let successor = host.filter(|_| self.is_running && !is_host).or(heir);
+        self.contact.set_heir(successor.filter(|next| *next != me));
         self.contact.take(part);
 
         // Contact with a majority matters only for the member whose turn it is.

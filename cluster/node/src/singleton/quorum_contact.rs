@@ -111,6 +111,14 @@ impl QuorumContact {
         Some(seen.is_kept? && !was_lost)
     }
 
+    /// Resolves when this member is out of contact, or has lost contact since the last call of
+    /// [`take_contact`](Self::take_contact). Cancel safe.
+    pub(super) async fn lost(&self) {
+        let mut seen = self.seen.clone();
+        let is_lost = |seen: Seen| seen.is_kept == Some(false) || seen.losses != self.losses;
+        while !is_lost(*seen.borrow_and_update()) && seen.changed().await.is_ok() {}
+    }
+
     /// Resolves when the result of [`take_contact`](Self::take_contact) may have changed. Cancel
     /// safe.
     pub(super) async fn changed(&mut self) {

@@ -32,10 +32,6 @@ use super::{
 /// from a working host.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(60);
 
-/// The shortest contact period, and the number of checks in each. An election uses the same values.
-const CONTACT_MIN: Duration = Duration::from_millis(100);
-const CHECKS_PER_CONTACT: u32 = 6;
-
 struct Host<M: RemoteMessage> {
     settings: Arc<Settings>,
     spawner: Spawner<M>,
@@ -113,12 +109,7 @@ pub(super) async fn serve<M: RemoteMessage>(
         () = reports::run(&settings) => {}
     }
 
-    // The election continues, because the node can lose its majority during the handover.
-    tokio::select! {
-        biased;
-        () = host.close_all() => {}
-        () = host.follow(&mut election) => {}
-    }
+    host.hand_over(&election).await;
     election.resign();
     settings.log.summarize(name);
 
@@ -136,35 +127,35 @@ impl<M: RemoteMessage> Host<M> {
                 continue;
             }
 
-            // The next holders do not wait for a host that has lost its majority. That can also
-            // happen during a handover, for which the election has no second command.
-            let is_deposed = !election.is_handing_over()
-                || tokio::select! {
-                    biased;
-                    () = self.close_all() => false,
-                    () = self.until_out_of_touch() => true,
-                };
-            if is_deposed {
-                tracing::warn!(
-                    keyed = &*self.settings.name,
-                    "the actors of this node stop at once, because it was paused or has lost its \
-                     majority; queued asks wait for another host, and tells become dead letters"
-                );
-                for bucket in self.stop_serving() {
-                    bucket.interrupt();
-                }
-                self.close_all().await;
+            if election.is_handing_over() {
+                self.hand_over(election).await;
+            } else {
+                self.interrupt_all().await;
             }
             election.stopped();
         }
     }
 
-    /// Resolves when this node has not reached a majority for the contact period.
-    async fn until_out_of_touch(&self) {
-        let contact = self.settings.config.contact.max(CONTACT_MIN);
-        while self.settings.node.agent().is_in_touch(contact).await {
-            sleep(contact / CHECKS_PER_CONTACT).await;
+    /// Closes all buckets, and interrupts their actors if this node loses its majority during that.
+    async fn hand_over(&self, election: &SingletonElection) {
+        tokio::select! {
+            biased;
+            () = self.close_all() => {}
+            () = election.lost_contact() => self.interrupt_all().await,
         }
+    }
+
+    /// Stops all actors after their current messages, because the next holders do not wait for them.
+    async fn interrupt_all(&self) {
+        tracing::warn!(
+            keyed = &*self.settings.name,
+            "the actors of this node stop at once, because it was paused or has lost its \
+             majority; queued asks wait for another host, and tells become dead letters"
+        );
+        for bucket in self.stop_serving() {
+            bucket.interrupt();
+        }
+        self.close_all().await;
     }
 
     fn stop_serving(&self) -> Vec<Arc<Bucket<M>>> {

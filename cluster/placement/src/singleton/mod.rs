@@ -2,9 +2,12 @@
 
 mod actor;
 
-use std::sync::{
-    Arc, Mutex,
-    atomic::{AtomicBool, Ordering},
+use std::{
+    convert::Infallible,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use treewarden_base::sync::MutexExt;
@@ -77,9 +80,8 @@ pub fn child(
 struct Deposed(Arc<AtomicBool>);
 
 impl Deposed {
-    /// Records the cause of the election's command to stop.
-    fn note_stop(&self, election: &SingletonElection) {
-        self.0.store(!election.is_handing_over(), Ordering::Relaxed);
+    fn set(&self) {
+        self.0.store(true, Ordering::Relaxed);
     }
 
     fn is_set(&self) -> bool {
@@ -255,11 +257,7 @@ async fn serve(
                 }
                 Some(SingletonCommand::Stop) => {
                     drop(name_precedence.take());
-
-                    // The tree reads this flag while it stops. A deposed holder does not work off
-                    // its mailbox, because its successor does not wait for it.
-                    deposed.note_stop(&election);
-                    stop(&mut tree, &election).await;
+                    stop(&mut tree, &election, &deposed).await;
                     held.set(false);
                     let path = format!("singleton/{}", election.name());
                     system.emit_event(|| {
@@ -300,10 +298,7 @@ async fn serve(
         tokio::select! {
             biased;
             report = tree.close() => log_stop(&election, report),
-            _stop = election.next() => {
-                deposed.note_stop(&election);
-                stop(&mut tree, &election).await;
-            }
+            _stop = election.next() => stop(&mut tree, &election, &deposed).await,
         }
     }
 
@@ -347,8 +342,20 @@ impl Held {
 }
 
 /// Shuts the tree down gracefully, but kills it once another member may start the singleton.
-async fn stop(tree: &mut TreeGuard, election: &SingletonElection) {
+async fn stop(tree: &mut TreeGuard, election: &SingletonElection, deposed: &Deposed) {
+    // The tree reads this flag while it stops. A deposed holder does not work off its mailbox,
+    // because its successor does not wait for it.
+    let follow_contact = async {
+        if election.is_handing_over() {
+            election.lost_contact().await;
+        }
+        deposed.set();
+        std::future::pending::<Infallible>().await
+    };
+
     let report = tokio::select! {
+        biased;
+        never = follow_contact => match never {},
         report = tree.close() => report,
         () = election.lapsed() => {
             tracing::error!(

@@ -157,11 +157,14 @@ fn handover_waits_for_stashed_tells() {
 
 #[test]
 fn holder_that_is_cut_off_in_its_handover_stops_before_its_successor() {
-    for (is_singleton, order) in [
-        (false, Stop::TreeFirst),
-        (false, Stop::NodeFirst),
-        (true, Stop::TreeFirst),
-    ] {
+    let orders: [&[Stop]; 4] = [
+        &[Stop::TreeFirst],
+        &[Stop::NodeFirst],
+        &[Stop::TreeFirst, Stop::NodeFirst],
+        &[Stop::NodeFirst, Stop::TreeFirst],
+    ];
+    let cases = orders.map(|orders| [(false, orders), (true, orders)]);
+    for (is_singleton, orders) in cases.concat() {
         let mut game = Game::with_caller(3);
         let key = game.locate_all(3, 100).iter().position(|it| *it == 0);
         let mut room = game.rooms(3).of(key.unwrap());
@@ -179,14 +182,16 @@ fn holder_that_is_cut_off_in_its_handover_stops_before_its_successor() {
         game.cluster.run_for(SECOND / 10);
 
         let holder = game.cluster.program(0).node.id().name;
-        drop(game.cluster.begin_stop(0, order));
-        game.cluster.run_for(SECOND / 20);
+        for order in orders {
+            drop(game.cluster.begin_stop(0, *order));
+            game.cluster.run_for(SECOND / 20);
+        }
         game.cluster.partition(&[0]);
         game.cluster.on(3, async move |program| {
             program.node.agent().down(&holder).await.unwrap();
             assert_ne!(room.ask(Msg::Locate).await.unwrap(), 0);
         });
         let overlaps = game.log.locked().overlaps.clone();
-        assert!(overlaps.is_empty(), "singleton: {is_singleton}, {order:?}");
+        assert!(overlaps.is_empty(), "singleton: {is_singleton}, {orders:?}");
     }
 }
