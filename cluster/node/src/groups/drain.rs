@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::{join::join_all, task};
 use treewarden_runtime::{
-    ActorRef, MessageContext, Monitor, MonitorEvent, Reply, plumbing::Intake,
+    ActorRef, AskError, MessageContext, Monitor, MonitorEvent, Reply, plumbing::Intake,
 };
 
 use super::{
@@ -206,7 +206,7 @@ pub(super) fn is_serving<'a>(
             reply,
         };
         let answer = there.ask(question).run().await;
-        if let Err(RemoteAskError::NotOpened(_)) = answer {
+        if let Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) = answer {
             note_without_flush(directory, node);
         }
         answer == Ok(true)
@@ -259,11 +259,16 @@ async fn flush_member(
     while directory.with(|state| state.replica.is_reachable(member)) {
         match timeout(10 * CHECK_INTERVAL, &mut asking).await {
             Err(_elapsed) => {}
-            Ok(Err(RemoteAskError::NotOpened(_))) => {
+            Ok(Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget))) => {
                 note_without_flush(directory, member);
                 return sleep(GRACE_PERIOD).await;
             }
-            Ok(Err(RemoteAskError::TooManyAsks { .. })) => return sleep(GRACE_PERIOD).await,
+            // The link has reached a limit of one of the two nodes. A later request can succeed.
+            Ok(Err(
+                RemoteAskError::NotOpened(_)
+                | RemoteAskError::TooManyAsks { .. }
+                | RemoteAskError::Ask(AskError::Refused),
+            )) => return sleep(GRACE_PERIOD).await,
             // After any other error, one of the two nodes has lost its links.
             Ok(_) => return,
         }

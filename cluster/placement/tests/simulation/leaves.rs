@@ -1,13 +1,14 @@
 //! Tells through remote references, from and to a node that leaves.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
-use treewarden_cluster::remote::{LinkCount, RemoteRef, RemoteTellError};
+use treewarden_cluster::remote::{Lane, LinkCount, RemoteRef, RemoteTellError};
 
-use super::cluster::{Cluster, SECOND};
-use super::program::{Job, WORKERS};
+use super::cluster::{Cluster, Kind, SECOND};
+use super::program::{Job, WORKERS, Worker};
 use super::routes::three_nodes;
 
 /// Returns the reference with which `caller` reaches the worker of `host`.
@@ -142,4 +143,46 @@ fn cancelled_leave_keeps_the_announcement_of_a_shutdown() {
         "{told:?}"
     );
     cluster.join(shutdown);
+}
+
+#[test]
+fn member_that_once_had_no_free_channel_confirms_a_later_leave() {
+    const CHANNELS: usize = 4;
+    let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.links.channels_max = CHANNELS;
+    cluster.start(1, Kind::Plain);
+    cluster.run_for(3 * SECOND);
+    let member = cluster.on(1, async |program| {
+        let worker = program.node.system().spawn(Worker(Arc::default()));
+        for number in 0..CHANNELS {
+            program.node.expose(&number.to_string(), &worker).unwrap();
+        }
+        program.node.id()
+    });
+
+    // The request of this drain finds all channels of its link in use.
+    cluster.on(0, async move |program| {
+        let node = program.node;
+        let worker = node.system().spawn(Worker(program.journal));
+        node.groups().join("draining", &worker).unwrap();
+        let reference = |number: usize| node.remote(&member, &number.to_string()).on(Lane::Control);
+        let references = Vec::from_iter((0..CHANNELS).map(reference));
+        for reference in &references {
+            reference.tell(Job::Count).await.unwrap();
+        }
+        worker.drain();
+        worker.closed().await;
+
+        drop(references);
+        node.links().break_all();
+    });
+    cluster.run_for(3 * SECOND);
+
+    let telling = cluster.spawn(1, keep_telling(worker(&cluster, 1, 0)));
+    cluster.run_for(SECOND / 2);
+    cluster.on(0, async |program| program.node.shutdown().await);
+    let accepted = cluster.join(telling);
+    assert!(accepted > 0);
+    assert_eq!(cluster.journal.counted.load(Ordering::Relaxed), accepted);
 }
