@@ -1,6 +1,8 @@
 //! Singletons of running nodes, on real sockets of the loopback interface.
 
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use treewarden_cluster::Node;
@@ -227,4 +229,37 @@ async fn work_that_has_stopped_on_its_own_begins_again() {
         assert!(!election.is_working());
     }
     assert!(epochs[0] < epochs[1]);
+}
+
+#[tokio::test]
+async fn work_does_not_begin_once_a_leave_has_found_none() {
+    const PAUSE: Duration = Duration::from_millis(100);
+    let node = test_node::start("a", &[]).await;
+    let at_once = SingletonConfig {
+        settling: Duration::ZERO,
+        ..SingletonConfig::new(LIMIT)
+    };
+    let mut election = node.singleton("work", at_once);
+
+    // The first poll starts the check of the contact, so the second one could begin the work.
+    assert!(poll_once(pin!(election.next())).is_pending());
+    tokio::time::sleep(PAUSE).await;
+
+    // The lock of the view holds that poll up in the middle of its decision.
+    let runtime = tokio::runtime::Handle::current();
+    let mut leave = pin!(node.leave());
+    let deciding = node.agent().look_by_age(|_| {
+        let deciding = std::thread::spawn(move || {
+            let _entered = runtime.enter();
+            poll_once(pin!(election.next()))
+        });
+        std::thread::sleep(PAUSE);
+        assert!(poll_once(leave.as_mut()).is_pending());
+        deciding
+    });
+    assert_eq!(deciding.join().unwrap(), Poll::Pending);
+}
+
+fn poll_once<F: Future>(future: Pin<&mut F>) -> Poll<F::Output> {
+    future.poll(&mut Context::from_waker(Waker::noop()))
 }

@@ -205,6 +205,12 @@ impl SingletonElection {
             let command = self.with_right(command);
             if let Some(SingletonCommand::Begin(_)) = command {
                 self.set_running(true);
+
+                // A leave on another thread may have found no work since the check above.
+                if *self.leaving.borrow() > 0 {
+                    self.stopped();
+                    continue;
+                }
             }
             self.publish();
             self.vacancy
