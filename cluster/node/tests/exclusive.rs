@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
 use treewarden_cluster::Node;
@@ -225,4 +226,62 @@ async fn member_stands_in_although_the_margin_is_zero() {
     until("all to join", || b.members().len() == 2).await;
 
     begins(&mut b.singleton("work", without_margin(server))).await;
+}
+
+/// A connection to the lease server on which requests wait until the test opens it.
+#[derive(Debug)]
+struct Stalled {
+    server: Arc<Server>,
+    requested: Notify,
+    is_open: watch::Sender<bool>,
+}
+
+impl Lease for Stalled {
+    fn acquire<'l>(
+        &'l self,
+        name: &'l str,
+        owner: &'l str,
+        ttl: Duration,
+    ) -> LeaseFuture<'l, Token> {
+        Box::pin(async move {
+            self.requested.notify_one();
+            let mut is_open = self.is_open.subscribe();
+            is_open.wait_for(|is_open| *is_open).await.unwrap();
+            self.server.acquire(name, owner, ttl).await
+        })
+    }
+
+    fn release<'l>(&'l self, name: &'l str, owner: &'l str, token: Token) -> LeaseFuture<'l, ()> {
+        self.server.release(name, owner, token)
+    }
+}
+
+#[tokio::test]
+async fn request_of_a_stand_in_ends_with_its_node() {
+    let server = Server::new();
+    let stalled = Arc::new(Stalled {
+        server: server.clone(),
+        requested: Notify::new(),
+        is_open: watch::Sender::new(false),
+    });
+    let config = |lease: Arc<dyn Lease>| {
+        let config = SingletonConfig::new(Duration::ZERO);
+        config.exclusive(lease).ttl(TTL / 4)
+    };
+
+    // The oldest member requests no lease before its election is polled.
+    let a = start("a", &[]).await;
+    let mut oldest = a.singleton("work", config(server));
+    let b = start("b", &[&a]).await;
+    let mut stand_in = b.singleton("work", config(stalled.clone()));
+    tokio::select! {
+        command = next(&mut stand_in) => panic!("{command:?}"),
+        () = stalled.requested.notified() => {}
+    }
+
+    drop(b);
+    assert_eq!(stand_in.next().await, None);
+    stalled.is_open.send_replace(true);
+    sleep(TTL / 20).await;
+    begins(&mut oldest).await;
 }

@@ -260,11 +260,17 @@ impl SingletonElection {
 
             if has_ended {
                 // No more decisions are made, but running work must still be stopped.
-                if !self.machine.is_working() {
-                    self.vacancy.observe(self.started.elapsed(), None);
-                    return None;
-                }
                 self.has_ended = true;
+                if self.machine.is_working() {
+                    continue;
+                }
+
+                // A request out of turn would acquire the lease, and renew it for no work.
+                if let Some(claim) = self.claim.as_mut().filter(|claim| !claim.works()) {
+                    claim.release(&self.active_work);
+                }
+                self.vacancy.observe(self.started.elapsed(), None);
+                return None;
             }
         }
     }
