@@ -3,7 +3,11 @@
 //! Its tree has two children: the actor, and a task that holds the actor's cluster-wide name. The
 //! task starts last and stops first, so callers find only an actor that is running.
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{
+    fmt,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use tokio::time::{sleep, timeout};
 use treewarden_cluster::{
@@ -11,7 +15,7 @@ use treewarden_cluster::{
     remote::RemoteMessage,
     singleton::{SingletonConfig, SingletonOptions, Term},
 };
-use treewarden_runtime::{Actor, AddressState, Failure, Init};
+use treewarden_runtime::{Actor, AddressState, Failure, Init, WeakActorRef};
 use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext};
 
 use super::{Deposed, OnExit, tree_child};
@@ -92,8 +96,12 @@ pub struct Singleton<M> {
     node: Arc<Node>,
     options: SingletonOptions,
     handle: ActorHandle<M>,
-    actor: Box<dyn Fn(Term) -> Child + Send + Sync>,
+    actor: Box<dyn Fn(Term, OwnActor<M>) -> Child + Send + Sync>,
 }
+
+/// The actor of one term, from its first start on. Its path cannot identify it, because several roots
+/// can have one name.
+type OwnActor<M> = Arc<OnceLock<WeakActorRef<M>>>;
 
 impl<M: RemoteMessage> Singleton<M> {
     /// Declares the singleton `name`, which is also its cluster-wide name.
@@ -108,12 +116,14 @@ impl<M: RemoteMessage> Singleton<M> {
         let factory = Arc::new(factory);
         let groups = node.groups();
         let own_name: Arc<str> = name.into();
-        let actor = move |term: Term| {
+        let actor = move |term: Term, own_actor: OwnActor<M>| {
             let factory = factory.clone();
             let groups = groups.clone();
             let name = own_name.clone();
             let child = Child::actor("actor", move |init: Init<M>| {
-                groups.expect_singleton(&name, &init.myself());
+                let myself = init.myself();
+                own_actor.get_or_init(|| myself.downgrade());
+                groups.expect_singleton(&name, &myself);
                 factory(term)
             });
             child.backoff(backoff())
@@ -141,7 +151,7 @@ impl<M: RemoteMessage> Singleton<M> {
         configure: impl Fn(Child) -> Child + Send + Sync + 'static,
     ) -> Self {
         let actor = self.actor;
-        self.actor = Box::new(move |term| configure(actor(term)));
+        self.actor = Box::new(move |term, own_actor| configure(actor(term, own_actor)));
         self
     }
 
@@ -173,13 +183,15 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
             options,
             on_exit,
             move |term, deposed| {
-                let tree = never_giving_up(&name).child(actor(term));
+                let own_actor = OwnActor::default();
+                let tree = never_giving_up(&name).child(actor(term, own_actor.clone()));
                 let holder = NameHolder {
                     node: node.clone(),
                     name: name.clone(),
                     deposed,
                 };
-                let holder = Child::task("name", move |cx| holder.clone().run::<M>(cx));
+                let holder =
+                    Child::task("name", move |cx| holder.clone().run(cx, own_actor.clone()));
 
                 // The task limits its own wait.
                 tree.child(holder.shutdown(Shutdown::Infinity))
@@ -211,8 +223,13 @@ struct NameHolder {
 impl NameHolder {
     /// Registers the actor's name until the tree shuts down. In a handover, it then delays the
     /// actor's stop until its calls are done, because the actor stops only after this task.
-    async fn run<M: RemoteMessage>(self, cx: TaskContext) -> Result<(), Failure> {
-        let actor = cx.system().actor::<M>(&format!("/{}/actor", self.name))?;
+    async fn run<M: RemoteMessage>(
+        self,
+        cx: TaskContext,
+        own_actor: OwnActor<M>,
+    ) -> Result<(), Failure> {
+        let actor = own_actor.get().and_then(WeakActorRef::upgrade);
+        let actor = actor.ok_or_else(|| Failure::msg("the singleton's actor has not started"))?;
         self.node.groups().register(&self.name, &actor)?;
         cx.ready();
 

@@ -1,6 +1,7 @@
 //! Group routers, names and drains, beside nodes that are dead or hang.
 
 use std::future::ready;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
@@ -8,6 +9,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::groups::{GroupError, WaitLimits};
 use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
+use treewarden_placement::singleton::Singleton;
 use treewarden_runtime::Routing;
 use treewarden_supervisor::{Child, Supervisor};
 
@@ -228,6 +230,24 @@ fn node_stays_callable_after_its_metadata_was_replaced() {
     cluster.on(2, async move |program| {
         let worker = program.node.remote(&host, WORKERS);
         worker.tell(Job::Count).await.unwrap();
+    });
+    cluster.until_counted(1);
+}
+
+#[test]
+fn singleton_names_its_own_actor_beside_a_root_with_its_name() {
+    let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.on(0, async |program| {
+        let namesake = Child::actor("actor", |_| ready(Ok(Worker(Arc::default()))));
+        let root = Supervisor::one_for_one("counter").child(namesake);
+        let _root = root.start(program.node.system()).await.unwrap();
+
+        let factory = move |_| ready(Ok(Worker(program.journal.clone())));
+        let singleton = Singleton::new("counter", &program.node, factory);
+        let counter = singleton.handle();
+        program.tree.start_child(singleton).await.unwrap();
+        counter.tell(Job::Count).await.unwrap();
     });
     cluster.until_counted(1);
 }
