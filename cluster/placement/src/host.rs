@@ -25,6 +25,7 @@ use super::{
     kinds::Kinds,
     placed::{Placed, PlacedChildren},
     singleton::{LastTree, TreeGuard},
+    starts,
     terms::Terms,
 };
 
@@ -65,9 +66,6 @@ pub(super) enum Order {
         term: (String, u64),
         reply: Reply<Result<(), Refusal>>,
     },
-    /// Waits up to `limit` for a start that is under way. The reply is whether it still is. Only the
-    /// host's own node sends this.
-    AwaitStart { limit: Duration, reply: Reply<bool> },
 }
 
 impl RemoteMessage for Order {
@@ -194,7 +192,7 @@ async fn serve(
     let mut tree = TreeGuard::new(tree);
     let actor = HostActor {
         books: books.clone(),
-        starting: watch::Sender::default(),
+        starting: starts::publish(&node),
         orders: JoinSet::new(),
     };
     let actor = treewarden_cluster::internal::spawn(cx.system(), "placement/host", actor);
@@ -331,11 +329,6 @@ impl Actor for HostActor {
                         }
                         Err(busy) => Err(busy),
                     });
-                }
-                Order::AwaitStart { limit, reply } => {
-                    let mut starting = starting.subscribe();
-                    let ended = timeout(limit, starting.wait_for(Option::is_none));
-                    reply.send(ended.await.is_err());
                 }
                 Order::KeepOnly { items, term, reply } => {
                     let mut books = books.lock().await;

@@ -62,6 +62,7 @@ mod plan;
 mod plan_tests;
 mod replicas;
 pub mod singleton;
+mod starts;
 mod succession;
 mod terms;
 mod upkeep;

@@ -212,6 +212,6 @@ pub(super) async fn keep_only(
     }
 }
 
-pub(super) fn host_of(node: &Node, there: &NodeId) -> RemoteRef<Order> {
+fn host_of(node: &Node, there: &NodeId) -> RemoteRef<Order> {
     node.remote(there, TARGET).on(Lane::Control)
 }

@@ -10,13 +10,7 @@ use treewarden_cluster::{
     membership::{Metadata, NodeId},
 };
 
-use super::{
-    host::{HOSTS, Order, PLACED},
-    order::host_of,
-};
-
-/// How long the reply of this node's own host may take.
-const REPLY_TIMEOUT: Duration = Duration::from_secs(1);
+use super::{host::PLACED, starts::is_starting_after};
 
 /// Cordons this node. It keeps its placed children, but gets no new children and no messages from
 /// group routers.
@@ -89,20 +83,4 @@ pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
     // A timeout is not an error. The result is the number of remaining children.
     let _ = tokio::time::timeout(limit, emptied).await;
     Ok(remaining().len() + usize::from(is_starting))
-}
-
-/// Waits up to `limit` for a start on this node's host, and returns whether it is still under way.
-async fn is_starting_after(node: &Node, limit: Duration) -> bool {
-    let me = node.id();
-    let hosts = node.groups().addresses(HOSTS);
-    if !hosts.iter().any(|host| host.address.node == me) {
-        return false;
-    }
-
-    // The host applies the limit. This ask shares its code with the other requests to hosts, while a
-    // local one would compile the sending side of a mailbox.
-    let host = host_of(node, &me);
-    let asking = host.ask(|reply| Order::AwaitStart { limit, reply });
-    let asking = asking.timeout(limit.saturating_add(REPLY_TIMEOUT));
-    asking.await.unwrap_or(false)
 }

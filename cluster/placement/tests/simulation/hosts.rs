@@ -1,11 +1,11 @@
 //! Hosts and keepers through shutdowns and deploys, and with many items.
 
-use std::future::ready;
+use std::future::{pending, ready};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::singleton::SingletonConfig;
 use treewarden_placement::{Kinds, Refusal, StartError, drain, host, singleton, start};
@@ -190,4 +190,26 @@ fn rolling_deploy_that_removes_items_stops_only_those() {
     let expected = ["manual", "room/0", "room/1", "room/2", "room/3"];
     assert_eq!(Vec::from_iter(names.keys()), expected);
     assert_eq!(rooms.count(), expected.len());
+}
+
+#[test]
+fn drain_needs_no_link_to_its_own_node() {
+    let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.on(0, async |program| {
+        let never = |_| pending::<Result<Tidy, Failure>>();
+        let kinds = Kinds::new().actor::<Job, ()>("slow", move |id, ()| Child::actor(id, never));
+        let node = program.node;
+        let host = host("host", node.clone(), kinds);
+        program.tree.start_child(host).await.unwrap();
+
+        let started = start::<Job>(&node, &node.id(), "slow", "a", &(), SECOND).await;
+        assert!(matches!(started, Err(StartError::NoAnswer(_))));
+    });
+
+    cluster.stall_links(0, true);
+    cluster.on(0, async |program| {
+        let remaining = timeout(SECOND + SECOND / 2, drain(&program.node, SECOND)).await;
+        assert_eq!(remaining, Ok(Ok(1)));
+    });
 }
