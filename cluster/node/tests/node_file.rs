@@ -122,6 +122,38 @@ fn documented_example_shows_the_actual_defaults() {
 }
 
 #[test]
+fn later_preset_replaces_only_the_preset_of_a_file() {
+    let read = |text: &str| {
+        NodeConfig::from_toml(&format!("cluster = 'prod'\nnode = 'a'\n{text}")).unwrap()
+    };
+    let assert_same = |found: NodeConfig, expected: NodeConfig| {
+        assert_eq!(format!("{found:?}"), format!("{expected:?}"));
+    };
+
+    for rest in [
+        "",
+        "[membership]\ngossip_fanout = 9\n[partition]\npolicy = 'keep_oldest'",
+        "[partition]\nstable_after = '9s'",
+    ] {
+        let wan = read(&format!("preset = 'wan'\n{rest}"));
+        assert_same(read(rest).preset(Preset::Wan), wan);
+    }
+
+    // What the program has set stays too.
+    let adjust = |config: NodeConfig| {
+        let policy = KeepOldest::new(Duration::from_secs(9));
+        config.membership(Config::local()).policy(policy)
+    };
+    let wan = adjust(read("preset = 'wan'"));
+    assert_same(adjust(read("")).preset(Preset::Wan), wan);
+
+    // The file's timeout exceeds the interval of this preset.
+    let config = read("plaintext_links_on_loopback = true\n[membership]\nprobe_timeout = '400ms'");
+    let config = config.key(crate::key()).preset(Preset::Local);
+    assert!(config.check().is_err());
+}
+
+#[test]
 fn file_is_equivalent_to_the_builder() {
     let folder = Folder::new("same");
     let key = fs::read_to_string(folder.0.join("certs/gossip.key")).unwrap();

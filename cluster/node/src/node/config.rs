@@ -57,6 +57,9 @@ pub struct NodeConfig {
     /// The file that this configuration was read from.
     #[cfg(feature = "file")]
     pub(super) file: super::file::Origin,
+    /// The sections of that file that the program has not replaced.
+    #[cfg(feature = "file")]
+    pub(super) timing: super::file::Timing,
     /// The file by which the node tells `treewarden dev` that it has joined.
     #[cfg(feature = "file")]
     pub(super) ready_file: Option<std::path::PathBuf>,
@@ -105,6 +108,8 @@ impl NodeConfig {
             consensus: None,
             #[cfg(feature = "file")]
             file: super::file::Origin::default(),
+            #[cfg(feature = "file")]
+            timing: super::file::Timing::default(),
             #[cfg(feature = "file")]
             ready_file: None,
         }
@@ -173,15 +178,20 @@ impl NodeConfig {
 
     /// Selects the membership timing for a type of network.
     ///
-    /// A configuration from a TOML file keeps the timing of that file, so set `preset` there.
+    /// In a configuration from a TOML file, this replaces the file's `preset`. The values that the
+    /// file sets in `[membership]` and `[partition]` stay.
     pub fn preset(mut self, preset: Preset) -> Self {
         self.preset = preset;
+        #[cfg(feature = "file")]
+        self.reread_timing();
         self
     }
 
     /// Sets the timing and limits of membership in detail, instead of those of the preset.
     pub fn membership(mut self, config: Config) -> Self {
         self.membership = Some(config);
+        #[cfg(feature = "file")]
+        self.timing.membership.take();
         self
     }
 
@@ -191,6 +201,8 @@ impl NodeConfig {
     /// and an operator is [asked](crate::membership::Event::PartitionUndecided) to decide.
     pub fn policy(mut self, policy: impl PartitionPolicy + 'static) -> Self {
         self.policy = Some(Box::new(policy));
+        #[cfg(feature = "file")]
+        self.timing.partition.take();
         self
     }
 

@@ -8,7 +8,7 @@ mod error;
 mod reload;
 mod values;
 
-use std::{net::SocketAddr, ops::RangeInclusive, path::Path, time::Duration};
+use std::{fmt, net::SocketAddr, ops::RangeInclusive, path::Path, time::Duration};
 
 use treewarden_base::config::{Field, Section};
 
@@ -29,7 +29,7 @@ use crate::{
     },
     partition::{
         DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, OnFlapping,
-        StabilityWindow, StaticQuorum,
+        PartitionPolicy, StabilityWindow, StaticQuorum,
     },
     remote::LinkConfig,
     transport::Credentials,
@@ -67,6 +67,32 @@ impl NodeConfig {
     #[cfg(feature = "file")]
     pub fn from_toml(text: &str) -> Result<Self, NodeFileError> {
         read(&parse(text)?, Path::new(""))
+    }
+
+    /// Reads the sections of the file again, with the defaults of the current preset. The start of
+    /// the node validates the result.
+    pub(super) fn reread_timing(&mut self) {
+        const WAS_READ: &str = "the section was read before, and its syntax needs no preset";
+        if let Some(section) = self.timing.membership.clone() {
+            self.membership = Some(membership(section, self.preset.membership()).expect(WAS_READ));
+        }
+        if let Some(section) = self.timing.partition.clone() {
+            self.policy = Some(partition(section, self.preset).expect(WAS_READ));
+        }
+    }
+}
+
+/// The sections of a file whose defaults depend on the preset. Its `Debug` output is constant, like
+/// that of [`Origin`].
+#[derive(Default)]
+pub(super) struct Timing {
+    pub(super) membership: Option<Section>,
+    pub(super) partition: Option<Section>,
+}
+
+impl fmt::Debug for Timing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Timing")
     }
 }
 
@@ -127,12 +153,20 @@ fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
     // `advertise`.
     config = secrets(config, &mut whole, folder)?;
     config.metadata = metadata(whole.section_or_empty("metadata")?)?;
-    config.membership = Some(membership(
-        whole.section_or_empty("membership")?,
-        preset.membership(),
-    )?);
+
+    // Each value of this section is within its own range, but some also depend on each other.
+    let section = whole.section_or_empty("membership")?;
+    let membership = membership(section.clone(), preset.membership())?;
+    membership
+        .validate()
+        .map_err(|error| NodeFileError::new("membership", Wrong::Membership(error)))?;
+    config.membership = Some(membership);
+    config.timing.membership = Some(section);
+
     config.links = links(whole.section_or_empty("links")?)?;
-    config = partition(config, whole.section_or_empty("partition")?)?;
+    let section = whole.section_or_empty("partition")?;
+    config.policy = Some(partition(section.clone(), preset)?);
+    config.timing.partition = Some(section);
 
     // Unlike the sections above, a missing one is not read as empty, because `voters` is required.
     // Without the section, the node has no Raft store.
@@ -358,11 +392,7 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
     );
     lifeguard.finish()?;
 
-    // Each value is within its own range by now, but some also depend on each other.
     section.finish()?;
-    config
-        .validate()
-        .map_err(|error| NodeFileError::new("membership", Wrong::Membership(error)))?;
     Ok(config)
 }
 
@@ -464,7 +494,10 @@ enum Policy {
 }
 
 /// Reads the partition policy. The fields of the other policies are rejected as unknown.
-fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, NodeFileError> {
+fn partition(
+    mut section: Section,
+    preset: Preset,
+) -> Result<Box<dyn PartitionPolicy>, NodeFileError> {
     let policies = [
         ("keep_majority", Policy::KeepMajority),
         ("static_quorum", Policy::StaticQuorum),
@@ -479,7 +512,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
 
     // Every policy waits for a stable view, for a time that is derived from `stable_after`.
     // `restless` selects what it does if the view never becomes stable.
-    let mut window = StabilityWindow::new(config.preset.stable_after());
+    let mut window = StabilityWindow::new(preset.stable_after());
     set(
         &mut window.stable_after,
         section.duration("stable_after", POSITIVE)?,
@@ -507,7 +540,7 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
         };
     }
 
-    let config = match policy {
+    let policy: Box<dyn PartitionPolicy> = match policy {
         Policy::KeepMajority => {
             let choices = [
                 ("ask_operator", OfTwo::AskOperator),
@@ -516,19 +549,19 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
                 ("both_yield", OfTwo::BothYield),
             ];
             let of_two = section.word("of_two", &choices)?.unwrap_or_default();
-            config.policy(with_role!(KeepMajority::new(window).of_two(of_two)))
+            Box::new(with_role!(KeepMajority::new(window).of_two(of_two)))
         }
         Policy::StaticQuorum => {
             // The size of the quorum has no default. Its upper limit is that of `members_max`.
             let size = section.integer("size", 1..=1 << 24)?;
             let size = size.ok_or_else(|| missing("partition.size"))?;
-            config.policy(with_role!(StaticQuorum::new(size, window)))
+            Box::new(with_role!(StaticQuorum::new(size, window)))
         }
         Policy::KeepOldest => {
             let mut even_if_alone = false;
             set(&mut even_if_alone, switch(&mut section, "even_if_alone")?);
             let policy = with_role!(KeepOldest::new(window));
-            config.policy(if even_if_alone {
+            Box::new(if even_if_alone {
                 policy.even_if_alone()
             } else {
                 policy
@@ -542,12 +575,12 @@ fn partition(config: NodeConfig, mut section: Section) -> Result<NodeConfig, Nod
                 section.duration("minority_waits", POSITIVE)?,
             );
             let policy = LeaseMajority::new(window).minority_waits(minority_waits);
-            config.policy(with_role!(policy))
+            Box::new(with_role!(policy))
         }
-        Policy::DownAll => config.policy(DownAll::new(window)),
-        Policy::DownAfter => config.policy(DownAfter::new(window)),
+        Policy::DownAll => Box::new(DownAll::new(window)),
+        Policy::DownAfter => Box::new(DownAfter::new(window)),
     };
 
     section.finish()?;
-    Ok(config)
+    Ok(policy)
 }
