@@ -233,6 +233,14 @@ impl Claim {
         }
     }
 
+    /// Resolves when the work must stop because the lease is ending.
+    pub(super) async fn ended(&self) {
+        match &self.state {
+            State::Works(held) | State::Stops(held) => drop(held.ended().await),
+            _ => pending().await,
+        }
+    }
+
     /// Resolves when the lease may have been granted to another owner.
     pub(super) async fn lapsed(&self) {
         match &self.state {

@@ -309,11 +309,18 @@ impl SingletonElection {
         self.agent.state() == State::Alive && steps_down && !self.runs_elsewhere()
     }
 
-    /// Resolves when this node has lost its majority, so that a successor does not wait for the work.
-    /// Await it while the work stops, because no command follows a `Stop`. Cancel safe.
+    /// Resolves when this node has lost its majority or its lease, so that a successor does not wait
+    /// for the work. Await it while the work stops, because no command follows a `Stop`. Cancel safe.
     #[doc(hidden)]
-    pub async fn lost_contact(&self) {
-        self.contact.lost().await;
+    pub async fn deposed(&self) {
+        let Some(claim) = &self.claim else {
+            return self.contact.lost().await;
+        };
+        tokio::select! {
+            biased;
+            () = self.contact.lost() => {}
+            () = claim.ended() => {}
+        }
     }
 
     /// Resolves when the lease has expired, so that another member may start the singleton. The

@@ -141,7 +141,7 @@ impl<M: RemoteMessage> Host<M> {
         tokio::select! {
             biased;
             () = self.close_all() => {}
-            () = election.lost_contact() => self.interrupt_all().await,
+            () = election.deposed() => self.interrupt_all().await,
         }
     }
 

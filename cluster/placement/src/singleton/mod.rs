@@ -345,9 +345,9 @@ impl Held {
 async fn stop(tree: &mut TreeGuard, election: &SingletonElection, deposed: &Deposed) {
     // The tree reads this flag while it stops. A deposed holder does not work off its mailbox,
     // because its successor does not wait for it.
-    let follow_contact = async {
+    let follow_election = async {
         if election.is_handing_over() {
-            election.lost_contact().await;
+            election.deposed().await;
         }
         deposed.set();
         std::future::pending::<Infallible>().await
@@ -355,7 +355,7 @@ async fn stop(tree: &mut TreeGuard, election: &SingletonElection, deposed: &Depo
 
     let report = tokio::select! {
         biased;
-        never = follow_contact => match never {},
+        never = follow_election => match never {},
         report = tree.close() => report,
         () = election.lapsed() => {
             tracing::error!(

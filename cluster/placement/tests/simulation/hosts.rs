@@ -8,9 +8,11 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::singleton::SingletonConfig;
+use treewarden_placement::singleton::Singleton;
 use treewarden_placement::{Kinds, Refusal, StartError, drain, host, singleton, start};
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 use treewarden_supervisor::{Child, Restart, Supervisor};
+use treewarden_test_support::lease_server::{Fault, Server};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
 use super::program::Job;
@@ -31,7 +33,10 @@ impl Actor for Tidy {
     type Msg = Job;
     type Error = Failure;
 
-    async fn handle(&mut self, _: Job, _: &mut Context<Self>) -> Result<(), Failure> {
+    async fn handle(&mut self, job: Job, _: &mut Context<Self>) -> Result<(), Failure> {
+        if let Job::Sleep(time) = job {
+            sleep(time).await;
+        }
         Ok(())
     }
 
@@ -72,6 +77,32 @@ fn shutdown_of_the_system_stops_hosts_and_singletons_in_order() {
         });
         let outcome = (cleanups.load(Ordering::Relaxed), reason.is_orderly());
         assert_eq!(outcome, (1, true), "singleton: {is_singleton}, {reason}");
+    }
+}
+
+#[test]
+fn singleton_that_loses_its_lease_in_a_handover_still_cleans_up() {
+    for order in [Stop::TreeFirst, Stop::NodeFirst] {
+        let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+        cluster.start(0, Kind::Plain);
+        let tidy = Tidy::default();
+        let cleanups = tidy.0.clone();
+        cluster.on(0, async move |program| {
+            let server = Server::new();
+            let config = SingletonConfig::default().exclusive(server.clone());
+            let singleton = Singleton::new("one", &program.node, move |_| ready(Ok(tidy.clone())));
+            let handle = singleton.handle();
+            let singleton = singleton.config(config.ttl(5 * SECOND));
+            program.tree.start_child(singleton).await.unwrap();
+
+            for _ in 0..100 {
+                handle.tell(Job::Sleep(SECOND / 10)).await.unwrap();
+            }
+            server.set(Some(Fault::Hangs));
+        });
+
+        cluster.stop(0, order);
+        assert_eq!(cleanups.load(Ordering::Relaxed), 1, "{order:?}");
     }
 }
 
