@@ -6,7 +6,9 @@ use std::sync::{Arc, Barrier};
 use std::time::Duration;
 
 use crate::common::{Log, Order, actor, puppet, settle, system};
+use futures_util::FutureExt;
 use treewarden_runtime::host::Life;
+use treewarden_runtime::plumbing::YieldNow;
 use treewarden_runtime::{Mailbox, Overflow, Reader, Shedding, Totals, TreeSnapshot};
 use treewarden_supervisor::{Child, ChildContext, ChildKind, Pool, Restart, Supervisor, Tree};
 
@@ -218,6 +220,43 @@ async fn totals_do_not_decrease_when_children_are_removed() {
     // They also survive the shutdown.
     tree.shutdown().await;
     assert_eq!(totals(&tree), with_it);
+}
+
+#[tokio::test(start_paused = true)]
+async fn totals_do_not_decrease_while_many_children_are_removed() {
+    let tree = sessions(0).await;
+    let mut actors = Vec::new();
+    for _ in 0..MANY {
+        let child = puppet("session", &Log::default()).restart(Restart::Temporary);
+        let child = tree.start_child(child).await.expect("it starts");
+        actors.push(child.actor::<Order>().expect("it runs"));
+    }
+
+    // The exits wait for a slow start, and are then handled together.
+    let slow = Child::task("slow", |cx| async move {
+        tokio::time::sleep(SECOND).await;
+        cx.ready();
+        std::future::pending::<std::io::Result<()>>().await
+    });
+    let stop_all = async {
+        for actor in &actors {
+            actor.tell(Order::Stop).await.expect("it runs");
+        }
+    };
+    let reader = tokio::spawn({
+        let tree = tree.clone();
+        async move {
+            tokio::time::sleep(SECOND).await;
+            for _ in 0..100 {
+                assert_eq!(totals(&tree).handled, MANY as u64);
+                YieldNow::default().await;
+            }
+        }
+    });
+    let (started, ()) = tokio::join!(tree.start_child(slow), stop_all);
+    started.expect("it starts");
+    reader.await.expect("the total stays");
+    assert_eq!(tree.inspect().children.len(), 1);
 }
 
 #[tokio::test(start_paused = true)]

@@ -37,6 +37,13 @@ pub(crate) struct Removed {
     below: TotalsByGroup,
 }
 
+impl Removed {
+    fn add(&mut self, other: Removed) {
+        self.own += other.own;
+        self.below.add_all(other.below);
+    }
+}
+
 impl RemovedTotals {
     pub(crate) fn add(&mut self, child: ChildKey, removed: Removed) {
         if removed == Removed::default() {
@@ -46,8 +53,7 @@ impl RemovedTotals {
         if self.0.len() <= slice {
             self.0.resize(slice + 1, Removed::default());
         }
-        self.0[slice].own += removed.own;
-        self.0[slice].below.add_all(removed.below);
+        self.0[slice].add(removed);
     }
 
     fn of_slice(&self, from: usize) -> Removed {
@@ -239,8 +245,12 @@ impl Inspect for SupervisorCell {
             }
         }
 
-        // Removed children still count, so that no total ever decreases.
-        let removed = core.removed_totals.of_slice(from);
+        // Removed children still count, so that no total ever decreases. Between two slices of
+        // commands, some have left the table and are not in `removed_totals` yet.
+        let mut removed = core.removed_totals.of_slice(from);
+        for child in core.machine.removed_from_slots(from..from + SLICE) {
+            removed.add(child.handle().totals(child.restarts(), child.spec().role));
+        }
         slice.left = removed.own;
         slice.left_below = removed.below;
 

@@ -298,6 +298,15 @@ impl<H, R: Reason> Machine<H, R> {
         self.children.in_slots(slots)
     }
 
+    /// Returns the children that were in a range of slots, and whose `Remove` has not been polled.
+    pub(crate) fn removed_from_slots(
+        &self,
+        slots: std::ops::Range<usize>,
+    ) -> impl Iterator<Item = &Child<H, R>> {
+        let removed = self.removed.iter();
+        removed.filter_map(move |(key, child)| slots.contains(&key.index()).then_some(child))
+    }
+
     /// How many slots the table of children has, free ones included.
     #[must_use]
     pub fn slot_count(&self) -> usize {
