@@ -255,3 +255,15 @@ async fn killed_one_shot_future_is_not_polled_before_its_slice() {
     resume.send(()).unwrap();
     assert!(matches!(last.await, ExitReason::Killed));
 }
+
+#[tokio::test(start_paused = true)]
+async fn long_report_is_copied_in_slices() {
+    let crowd = Crowd::full(true).await;
+    let first = crowd.root.shutdown().await;
+
+    let other_task = tokio::spawn(async {});
+    let second = crowd.root.shutdown().await;
+    assert!(other_task.is_finished());
+    assert_eq!(second.stalled.len(), CHILDREN);
+    assert_eq!(second.to_string(), first.to_string());
+}

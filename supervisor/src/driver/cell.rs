@@ -25,7 +25,7 @@ use super::turns::FairMutex;
 use crate::error::{CallError, StartError};
 use crate::events::occurrence;
 use crate::events::report::ShutdownReport;
-use crate::events::tree_log::{ReportReader, TreeLog};
+use crate::events::tree_log::TreeLog;
 use crate::machine::{AdminError, Answer, ChildKey, Machine, Request, Restart, Strategy};
 use crate::spawn::GracePeriod;
 use crate::spec::tuning::tuned;
@@ -48,8 +48,6 @@ enum State {
 #[derive(Default)]
 struct Exit {
     end: watch::Sender<Option<End>>,
-    /// Keeps the record of a requested shutdown until the exit, even if no caller waits that long.
-    record: Option<ReportReader>,
 }
 
 impl Exit {
@@ -305,16 +303,7 @@ impl SupervisorCell {
             let _ = contain(|| self.log.repeats().summarize());
         }
 
-        let mut exit = self.exit.locked();
-        if self.log.end_shutdown(&self.path) && !self.is_root() {
-            // The log forgets the report of a subtree with its last reader, which may be this one.
-            let _reader = self.log.await_report(&self.path, false);
-            end.report = Some(Arc::new(
-                self.log.shutdown_report(&self.path, reason.clone()),
-            ));
-        }
-        self.publish_end(&mut exit, end);
-        drop(exit);
+        self.publish_end(end);
 
         if self.is_root() {
             self.system
@@ -334,24 +323,26 @@ impl SupervisorCell {
     /// Releases the callers that wait for the exit of a subtree which is removed before its start.
     pub(crate) fn end_if_never_started(&self) {
         if self.incarnation.load(Ordering::Relaxed) == 0 {
-            self.publish_end(&mut self.exit.locked(), End::of(ExitReason::Shutdown));
+            self.publish_end(End::of(ExitReason::Shutdown));
         }
     }
 
-    fn publish_end(&self, exit: &mut Exit, end: End) {
-        exit.record = None;
+    /// Completes the report of the shutdown, and wakes the callers that wait for the exit.
+    fn publish_end(&self, mut end: End) {
+        let exit = self.exit.locked();
+        let report = self.log.end_shutdown(&self.path, end.reason.clone());
+        end.report = report.map(Arc::new);
+
         self.set_state(State::Ended(end.clone()));
         let _ = contain(|| exit.end.send_replace(Some(end)));
     }
 
-    /// Starts collecting problems for the report of a shutdown that is about to begin, for as long
-    /// as the result is kept.
-    pub(crate) fn begin_record(&self) -> ReportReader {
+    /// Starts collecting problems for the report of a shutdown that is about to begin.
+    pub(crate) fn begin_record(&self) {
         let exit = self.exit.locked();
         if !exit.is_published() {
             self.log.begin_record(&self.path, None);
         }
-        self.log.await_report(&self.path, self.is_root())
     }
 
     /// Starts the report of a shutdown that the exit of this child has caused. If the child is a
@@ -515,8 +506,8 @@ impl SupervisorCell {
 
     pub(crate) async fn shut_down(&self) -> ShutdownReport {
         // A subtree that has never started has nothing to stop, and may never report an exit.
-        if self.incarnation.load(Ordering::Relaxed) == 0 && !self.is_root() {
-            return self.log.shutdown_report(&self.path, ExitReason::Shutdown);
+        if self.incarnation.load(Ordering::Acquire) == 0 && !self.is_root() {
+            return ShutdownReport::empty(ExitReason::Shutdown);
         }
 
         if self.is_root() && !self.has_ended() {
@@ -525,24 +516,15 @@ impl SupervisorCell {
         }
 
         let ended = {
-            let mut exit = self.exit.locked();
+            let exit = self.exit.locked();
             if !exit.is_published() {
                 self.log.begin_shutdown(&self.path);
-                exit.record = Some(self.log.await_report(&self.path, self.is_root()));
                 self.begin_grace_period();
                 self.order_shutdown();
             }
             exit.wait()
         };
-        self.report_of(ended.await)
-    }
-
-    /// Returns the report of an exit. That of a root stays in the log.
-    pub(crate) fn report_of(&self, end: End) -> ShutdownReport {
-        match end.report {
-            Some(report) => Arc::unwrap_or_clone(report),
-            None => self.log.shutdown_report(&self.path, end.reason),
-        }
+        ended.await.into_report().await
     }
 
     // Lookups and inspection.

@@ -14,6 +14,9 @@ use crate::machine::{Exceeded, Mark, Report};
 /// The number of children of one name that a report's text lists for each kind of problem.
 const NAMESAKES_MAX: usize = 3;
 
+/// The number of entries of a report that are copied in one poll.
+const SLICE: usize = 1024;
+
 /// A lifecycle event of a child in a tree.
 #[derive(Clone, Debug)]
 #[allow(clippy::exhaustive_structs, reason = "released with public fields")]
@@ -150,6 +153,32 @@ pub struct ShutdownReport {
 }
 
 impl ShutdownReport {
+    /// Creates the report of an exit that has no recorded shutdown.
+    pub(crate) fn empty(reason: ExitReason) -> Self {
+        ShutdownReport {
+            reason,
+            took: Duration::ZERO,
+            stalled: Vec::new(),
+            ended_badly: Vec::new(),
+            gave_up: Vec::new(),
+            dropped: Vec::new(),
+            unfinished: Vec::new(),
+        }
+    }
+
+    /// Returns a copy. It yields in between, because a report may name a million children.
+    pub(crate) async fn clone_in_slices(&self) -> Self {
+        ShutdownReport {
+            reason: self.reason.clone(),
+            took: self.took,
+            stalled: to_vec_in_slices(&self.stalled).await,
+            ended_badly: to_vec_in_slices(&self.ended_badly).await,
+            gave_up: to_vec_in_slices(&self.gave_up).await,
+            dropped: to_vec_in_slices(&self.dropped).await,
+            unfinished: to_vec_in_slices(&self.unfinished).await,
+        }
+    }
+
     /// Returns whether all children got their time, and stopped within it and with the expected
     /// reason. Whether the tree was asked to stop is in [`reason`](Self::reason).
     #[must_use]
@@ -167,6 +196,17 @@ impl ShutdownReport {
         };
         !self.reason.is_orderly() || self.gave_up.iter().any(|(child, _)| is_own(child))
     }
+}
+
+async fn to_vec_in_slices<T: Clone>(entries: &[T]) -> Vec<T> {
+    let mut copy = Vec::with_capacity(entries.len());
+    for slice in entries.chunks(SLICE) {
+        if !copy.is_empty() {
+            tokio::task::yield_now().await;
+        }
+        copy.extend_from_slice(slice);
+    }
+    copy
 }
 
 impl fmt::Display for ShutdownReport {

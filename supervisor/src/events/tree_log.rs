@@ -39,15 +39,11 @@ struct Inner {
     repeats: Repeats,
 }
 
-/// The record of a running or completed shutdown of a tree or subtree.
+/// The record of a running shutdown of a tree or subtree.
 #[derive(Default)]
 struct ShutdownRecord {
-    /// The number of callers that wait for the report.
-    readers: usize,
     /// When the supervisor began to stop. The phases of a plan come before that.
     since: Option<Instant>,
-    /// The duration, once the shutdown is complete.
-    took: Option<Duration>,
     stalled: Vec<Stall>,
     /// The children in `stalled` that have not exited yet, each with its position there. A hash
     /// table would hold up the supervisor whenever it grows.
@@ -191,8 +187,7 @@ impl TreeLog {
     /// `cause` is the report of the subtree whose exit ends this supervisor.
     pub(crate) fn begin_record(&self, path: &Arc<str>, cause: Option<&ShutdownReport>) {
         let mut shutdowns = self.0.shutdowns.locked();
-        let is_over = |record: &ShutdownRecord| record.took.is_some();
-        if shutdowns.get(path).is_none_or(is_over) {
+        if !shutdowns.contains_key(path) {
             let mut record = ShutdownRecord::default();
             if let Some(cause) = cause {
                 record.stalled.clone_from(&cause.stalled);
@@ -204,28 +199,19 @@ impl TreeLog {
         }
     }
 
-    /// Records that the supervisor at this path has exited. Returns whether it has a report.
-    pub(crate) fn end_shutdown(&self, path: &Arc<str>) -> bool {
-        let mut shutdowns = self.0.shutdowns.locked();
-        let Some(record) = shutdowns.get_mut(path) else {
-            return false;
-        };
+    /// Removes the record of a supervisor that has exited, and returns it as a report.
+    pub(crate) fn end_shutdown(&self, path: &str, reason: ExitReason) -> Option<ShutdownReport> {
+        let record = self.0.shutdowns.locked().remove(path)?;
         let took = record.since.map(|since| since.elapsed());
-        record.took.get_or_insert(took.unwrap_or_default());
-        true
-    }
-
-    /// Registers a caller that waits for this shutdown's report. A root's report lives as long as
-    /// its log.
-    pub(crate) fn await_report(&self, path: &Arc<str>, is_root: bool) -> ReportReader {
-        if let Some(record) = self.0.shutdowns.locked().get_mut(path) {
-            record.readers += 1;
-        }
-        ReportReader {
-            log: self.clone(),
-            path: path.clone(),
-            is_root,
-        }
+        Some(ShutdownReport {
+            reason,
+            took: took.unwrap_or_default(),
+            stalled: record.stalled,
+            ended_badly: record.ended_badly,
+            gave_up: record.gave_up,
+            dropped: record.dropped,
+            unfinished: record.unfinished,
+        })
     }
 
     fn note_trouble(&self, event: &TreeEvent) {
@@ -277,35 +263,9 @@ impl TreeLog {
     fn for_each_shutdown_above(&self, path: &str, mut change: impl FnMut(&mut ShutdownRecord)) {
         let mut shutdowns = self.0.shutdowns.locked();
         for (end, _) in path.match_indices('/') {
-            if let Some(record) = shutdowns.get_mut(&path[..end])
-                && record.took.is_none()
-            {
+            if let Some(record) = shutdowns.get_mut(&path[..end]) {
                 change(record);
             }
-        }
-    }
-
-    pub(crate) fn shutdown_report(&self, path: &Arc<str>, reason: ExitReason) -> ShutdownReport {
-        let shutdowns = self.0.shutdowns.locked();
-        let record = shutdowns.get(path);
-        ShutdownReport {
-            reason,
-            took: record.and_then(|record| record.took).unwrap_or_default(),
-            stalled: record
-                .map(|record| record.stalled.clone())
-                .unwrap_or_default(),
-            ended_badly: record
-                .map(|record| record.ended_badly.clone())
-                .unwrap_or_default(),
-            gave_up: record
-                .map(|record| record.gave_up.clone())
-                .unwrap_or_default(),
-            unfinished: record
-                .map(|record| record.unfinished.clone())
-                .unwrap_or_default(),
-            dropped: record
-                .map(|record| record.dropped.clone())
-                .unwrap_or_default(),
         }
     }
 }
@@ -326,26 +286,6 @@ impl Owner for Blame {
             TreeLog(log).for_each_shutdown_above(&self.path, |record| {
                 record.ended_badly.push(ended.clone());
             });
-        }
-    }
-}
-
-/// Keeps the report of a subtree only while a caller waits for it, because a service may start and
-/// stop any number of subtrees.
-pub(crate) struct ReportReader {
-    log: TreeLog,
-    path: Arc<str>,
-    is_root: bool,
-}
-
-impl Drop for ReportReader {
-    fn drop(&mut self) {
-        let mut shutdowns = self.log.0.shutdowns.locked();
-        if let Some(record) = shutdowns.get_mut(&self.path) {
-            record.readers = record.readers.saturating_sub(1);
-            if record.readers == 0 && !self.is_root {
-                shutdowns.remove(&self.path);
-            }
         }
     }
 }
@@ -408,7 +348,7 @@ mod tests {
     use crate::{Child, Restart, Supervisor};
 
     #[tokio::test(start_paused = true)]
-    async fn subtree_report_is_dropped_after_its_last_reader() {
+    async fn record_of_a_subtree_is_dropped_at_its_exit() {
         let tree = Supervisor::one_for_one("app").child(Supervisor::dynamic("sessions"));
         let tree = tree.start(&System::new("test")).await.expect("it starts");
         let sessions = tree.supervisor("sessions").expect("it is there");

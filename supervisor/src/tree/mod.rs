@@ -412,7 +412,7 @@ impl Tree {
             _ = signal => None,
         };
         let report = match end {
-            Some(end) => self.cell.report_of(end),
+            Some(end) => end.into_report().await,
             None => self.shutdown().await,
         };
 

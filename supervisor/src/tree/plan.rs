@@ -134,7 +134,7 @@ impl ShutdownPlan {
         cell.begin_grace_period();
 
         // A child that a phase stops may stall, and belongs in the report of the tree.
-        let _record = cell.begin_record();
+        cell.begin_record();
 
         let mut phases = Vec::new();
         for phase in self.phases {

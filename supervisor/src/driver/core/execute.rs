@@ -351,7 +351,7 @@ impl Core {
 pub(crate) struct End {
     pub(crate) reason: ExitReason,
     pub(crate) start_error: Option<StartError>,
-    /// The report of a subtree that has ended on its own or at the program's request.
+    /// The report of a supervisor that has ended on its own or at the program's request.
     pub(crate) report: Option<Arc<ShutdownReport>>,
 }
 
@@ -361,6 +361,14 @@ impl End {
             reason,
             start_error: None,
             report: None,
+        }
+    }
+
+    /// Returns a copy of the report, which the supervisor keeps for later callers.
+    pub(crate) async fn into_report(self) -> ShutdownReport {
+        match self.report {
+            Some(report) => report.clone_in_slices().await,
+            None => ShutdownReport::empty(self.reason),
         }
     }
 }
