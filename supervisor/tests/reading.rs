@@ -164,6 +164,42 @@ async fn inspecting_a_subtree_does_not_block_its_ancestors() {
     std::mem::forget(tree); // the slow child never stops
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn shutdown_of_a_subtree_resolves_while_a_reader_delays_its_start() {
+    let looked_at = Arc::new(Barrier::new(2));
+    let slow = Child::custom("slow", {
+        let looked_at = looked_at.clone();
+        move |place| {
+            let looked_at = looked_at.clone();
+            Ok(Box::new(Slow { place, looked_at }))
+        }
+    });
+
+    // A change adds the subtree without starting it.
+    let tree = Supervisor::one_for_one("app").start(&system()).await;
+    let tree = tree.expect("it starts");
+    let app = Supervisor::one_for_one("app").child(Supervisor::one_for_one("sub").child(slow));
+    tree.change(app).await.expect("it is valid");
+    let sub = tree.supervisor("sub").expect("it is there");
+
+    let reader = std::thread::spawn({
+        let sub = sub.clone();
+        move || sub.inspect()
+    });
+    looked_at.wait();
+    let mut start = std::pin::pin!(tree.restart_child("sub"));
+    assert!(start.as_mut().now_or_never().is_none());
+
+    // The pause lets the parent reach the locked subtree. A shorter one only weakens the test.
+    std::thread::sleep(SECOND / 10);
+    let is_resolved = sub.shutdown().now_or_never().is_some();
+    looked_at.wait();
+    reader.join().expect("it does not panic");
+
+    // A shutdown that waits must have interrupted the start.
+    assert!(is_resolved || start.await.is_err());
+}
+
 async fn tell(tree: &Tree, path: &str, orders: impl IntoIterator<Item = Order>) {
     for order in orders {
         actor(tree, path).tell(order).await.expect("it runs");

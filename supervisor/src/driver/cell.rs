@@ -248,7 +248,7 @@ impl SupervisorCell {
         *self.attachment.locked() = Some(self.system.attach_root(weak));
         self.system
             .emit_event(|| occurrence::tree_starting(&self.path));
-        crate::driver::shell::spawn(self.clone());
+        crate::driver::shell::spawn(self.clone(), 0);
         if self.system.is_closed() {
             self.order_shutdown();
         }
@@ -256,8 +256,13 @@ impl SupervisorCell {
 
     /// Starts this supervisor as a child.
     pub(crate) fn start_as_child(self: &Arc<Self>, incarnation: u64) {
-        self.incarnation.store(incarnation, Ordering::Relaxed);
-        crate::driver::shell::spawn(self.clone());
+        crate::driver::shell::spawn(self.clone(), incarnation);
+    }
+
+    /// Sets the number under which this supervisor reports to its parent. From the first call on,
+    /// `shut_down` waits for an exit.
+    pub(super) fn set_incarnation(&self, incarnation: u64) {
+        self.incarnation.store(incarnation, Ordering::Release);
     }
 
     /// Records that a new incarnation has begun.

@@ -38,16 +38,21 @@ use super::SupervisorCell;
 use super::core::{End, Message};
 
 /// Spawns the task for the next incarnation of a supervisor, unless it is already running.
-pub(crate) fn spawn(cell: Arc<SupervisorCell>) {
+/// `number` is the incarnation number that the parent has assigned.
+pub(crate) fn spawn(cell: Arc<SupervisorCell>, number: u64) {
     if cell.core.locked().is_beyond_restart() {
+        cell.set_incarnation(number);
         return cell.announce_end(End::of(ExitReason::Killed));
     }
     if !cell.core.locked().begin(&cell) {
-        return;
+        return cell.set_incarnation(number);
     }
     *cell.grace.locked() = None;
     cell.parent_has_failure.store(false, Ordering::SeqCst);
     cell.set_starting();
+
+    // This comes last, because the steps above would discard a request to shut down.
+    cell.set_incarnation(number);
 
     // No resize can change the children until the task below runs.
     let handles = cell.pool_handles.locked().clone();
@@ -171,11 +176,27 @@ impl Drop for Incarnation {
     }
 }
 
-/// Lets the tasks that a slice has woken run. Tokio's `yield_now` would resume before they have,
-/// so they would pile up and delay the tasks behind them.
-async fn between_slices() {
-    merge_freed_blocks();
-    YieldNow::default().await;
+/// The number of slices after which the runtime serves its timers and I/O.
+const SLICES_MAX: u32 = 8;
+
+/// Counts the pauses between the slices of a long operation.
+#[derive(Default)]
+struct Pauses(u32);
+
+impl Pauses {
+    async fn pause(&mut self) {
+        merge_freed_blocks();
+
+        // This lets the tasks that a slice has woken run. Tokio's `yield_now` would resume before
+        // they have, so they would pile up and delay the tasks behind them.
+        YieldNow::default().await;
+
+        // If the slices wake no task, tokio would poll 61 of them before it serves timers and I/O.
+        self.0 = (self.0 + 1) % SLICES_MAX;
+        if self.0 == 0 {
+            tokio::task::yield_now().await;
+        }
+    }
 }
 
 async fn sleep_until(at: Option<Instant>) {
