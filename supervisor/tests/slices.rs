@@ -267,3 +267,20 @@ async fn long_report_is_copied_in_slices() {
     assert_eq!(second.stalled.len(), CHILDREN);
     assert_eq!(second.to_string(), first.to_string());
 }
+
+#[tokio::test(start_paused = true)]
+async fn timers_are_served_between_slices_that_wake_no_task() {
+    let crowd = Crowd::full(false).await;
+    let steps = crowd.steps.clone();
+    let other_task = tokio::spawn(async move {
+        while steps.load(SeqCst) == 0 {
+            YieldNow::default().await;
+        }
+
+        // Tokio resumes this task when it has served its timers and I/O.
+        tokio::task::yield_now().await;
+        steps.load(SeqCst)
+    });
+    crowd.root.shutdown().await;
+    assert!(other_task.await.unwrap() < CHILDREN);
+}

@@ -106,6 +106,7 @@ impl Incarnation {
             return End::of(ExitReason::Killed);
         };
         let mut next_timer = None;
+        let mut pauses = Pauses::default();
         loop {
             tokio::select! {
                 biased;
@@ -135,7 +136,7 @@ impl Incarnation {
             }
             if has_work_left {
                 cell.inbox.wake();
-                between_slices().await;
+                pauses.pause().await;
             }
         }
     }
@@ -145,11 +146,12 @@ impl Incarnation {
     async fn remove_finished_children(&self) {
         let Some(cell) = &self.cell else { return };
         let mut next = cell.core.locked().first_to_remove();
+        let mut pauses = Pauses::default();
         while let Some(first) = next {
             // After a crash this may panic too, and the exit must still be announced.
             next = contain(|| cell.core.locked().remove_finished(cell, first)).unwrap_or(None);
             if next.is_some() {
-                between_slices().await;
+                pauses.pause().await;
             }
         }
     }
