@@ -1,13 +1,14 @@
 //! The actions that a tree offers to an operator.
 
 use std::future::pending;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::sleep;
 use treewarden_runtime::{ActionOrder, Failure};
 use treewarden_supervisor::{Backoff, Child, Status, Supervisor, TaskContext, Tree};
 
-use crate::common::{Log, Order, actor, puppet, settle, system};
+use crate::common::{Log, Order, actor, failing, puppet, settle, system};
 
 fn verbs(tree: &Tree, path: &str) -> Vec<&'static str> {
     let actions = tree.system().actions_at(path);
@@ -139,4 +140,30 @@ async fn action_in_a_backoff_warns_that_the_queue_is_lost() {
     restart.act(ActionOrder::by("eve")).await.unwrap();
     settle().await;
     assert_eq!(tree.system().dead_letters().total(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn failed_restart_leaves_a_child_waiting_for_its_group() {
+    for is_offered_before in [false, true] {
+        let log = Log::default();
+        let failures = Arc::new(Mutex::new(0));
+        let slow = puppet("a", &log).backoff(Backoff::constant(Duration::from_secs(60)));
+        let app = Supervisor::one_for_all("app").children([slow, failing("b", &log, &failures)]);
+        let tree = app.start(&system()).await.unwrap();
+        let offer = || tree.system().actions_at("/app/b").remove(0);
+
+        let earlier = is_offered_before.then(offer);
+        actor(&tree, "a").tell(Order::Fail).await.unwrap();
+        settle().await;
+        actor(&tree, "b").tell(Order::Note("queued")).await.unwrap();
+        log.take();
+
+        *failures.lock().unwrap() = 1;
+        let restart = earlier.unwrap_or_else(offer);
+        let effect = restart.effect.clone();
+        assert!(restart.act(ActionOrder::by("eve")).await.is_err());
+        sleep(Duration::from_secs(120)).await;
+        assert_eq!(log.take(), "!b +a +b queued");
+        assert!(!effect.contains("lost"), "{effect}");
+    }
 }

@@ -14,6 +14,10 @@ use crate::driver::SupervisorCell;
 use crate::error::CallError;
 use crate::machine::{ChildKey, ChildRole, Request, Restart, Status};
 
+/// The refusal of an action that would cancel the restart of a group.
+const GROUP_RESTARTS: &str =
+    "the child has failed in the meantime, and its group is being restarted; nothing was changed";
+
 /// The properties of a child that determine its available actions.
 #[derive(Clone, Copy, Debug)]
 struct Facts {
@@ -99,9 +103,14 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
     }
 
     let stop = format!("Stops {with_whom}, in order. {afterwards}{queue}");
-    let restart = format!(
-        "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted.{queue}"
-    );
+    let restart = match facts.status {
+        Status::AwaitingGroup => format!(
+            "Starts {with_whom} ahead of its group. It still restarts with the group, even if this start fails."
+        ),
+        _ => format!(
+            "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted.{queue}"
+        ),
+    };
     let restart = is_kept.then_some((Verb::Restart, restart));
     restart.into_iter().chain([(Verb::Stop, stop)]).collect()
 }
@@ -156,14 +165,7 @@ impl Tree {
                 Verb::Start => drop(tree.restart_child(key).await?),
                 Verb::Stop => tree.terminate_alone(key).await?,
                 Verb::StopWithGroup => tree.terminate_child(key).await?,
-                Verb::Restart => {
-                    tree.terminate_alone(key).await?;
-                    match tree.restart_child(key).await {
-                        // A sibling may have failed during the stop, and restarted the group.
-                        Ok(_) | Err(CallError::Running) => {}
-                        Err(error) => return Err(error.into()),
-                    }
-                }
+                Verb::Restart => tree.restart_alone(key).await?,
             }
             Ok::<(), Failure>(())
         });
@@ -176,14 +178,31 @@ impl Tree {
         })
     }
 
+    /// Starts a child, and stops it before that if necessary.
+    async fn restart_alone(&self, key: ChildKey) -> Result<(), Failure> {
+        // A stop would take a child that awaits its group out of that group, and discard its queue.
+        match self.restart_child(key).await {
+            Ok(_) => return Ok(()),
+            Err(CallError::Restarting) if self.cell.core.locked().machine.takes_siblings(key) => {
+                return Err(Failure::msg(GROUP_RESTARTS));
+            }
+            Err(CallError::Running | CallError::Restarting) => self.terminate_alone(key).await?,
+            Err(error) => return Err(error.into()),
+        }
+
+        match self.restart_child(key).await {
+            // A sibling may have failed during the stop, and restarted the group.
+            Ok(_) | Err(CallError::Running) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
+    }
+
     /// Stops a child for an action that has promised to leave its siblings alone. The child may have
     /// failed since the offer.
     async fn terminate_alone(&self, key: ChildKey) -> Result<(), Failure> {
         match self.cell.call(Request::TerminateAlone(key)).await {
             Ok(_) => Ok(()),
-            Err(CallError::Restarting) => Err(Failure::msg(
-                "the child has failed in the meantime, and its group is being restarted; nothing was changed",
-            )),
+            Err(CallError::Restarting) => Err(Failure::msg(GROUP_RESTARTS)),
             Err(error) => Err(error.into()),
         }
     }
