@@ -4,7 +4,7 @@ use std::future::pending;
 use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tracing::Level;
 use treewarden_runtime::Failure;
@@ -254,4 +254,53 @@ async fn group_restart_drops_the_work_that_stopping_intake_leaves() {
     actor(&tree, "store").tell(Order::Fail).await.unwrap();
     sleep(60 * SECOND).await;
     assert!(!tree.inspect().to_string().contains("connection"));
+}
+
+/// Spawns ten requests a second, each of which takes one second and has no shutdown timeout.
+async fn listen_without_limit(tree: Tree, stop: CancellationToken) {
+    while stop.run_until_cancelled(sleep(SECOND / 10)).await.is_some() {
+        tree.spawn_once("request", sleep(SECOND))
+            .shutdown(Shutdown::Infinity);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn steady_work_without_a_timeout_does_not_block_a_shutdown() {
+    for is_child in [true, false] {
+        let tree = with_store(Supervisor::one_for_one("app")).await;
+        let parent = tree.clone();
+        let source = move |stop| listen_without_limit(parent.clone(), stop);
+        if is_child {
+            tree.spawn_with_token("source", source);
+        } else {
+            tokio::spawn(source(CancellationToken::new()));
+        }
+        tree.spawn_with_token("later", CancellationToken::cancelled_owned);
+        sleep(5 * SECOND).await;
+
+        let report = timeout(60 * SECOND, tree.shutdown()).await;
+        let report = report.expect("the shutdown ends");
+        assert!(report.is_clean(), "{report}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn follow_up_work_without_a_timeout_keeps_the_other_children() {
+    fn step(tree: Tree, steps_left: u32) {
+        let parent = tree.clone();
+        let work = async move {
+            sleep(100 * SECOND).await;
+            let store = actor(&tree, "store");
+            if steps_left > 0 {
+                step(tree, steps_left - 1);
+            }
+            store.ask(Order::Count).await
+        };
+        parent.spawn_once("step", work).shutdown(Shutdown::Infinity);
+    }
+
+    let tree = with_store(Supervisor::one_for_one("app")).await;
+    step(tree.clone(), 4);
+    let report = tree.shutdown().await;
+    assert!(report.is_clean() && report.took == 500 * SECOND, "{report}");
 }

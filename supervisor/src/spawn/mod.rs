@@ -257,7 +257,8 @@ impl Tree {
     /// - **When the tree shuts down**, it has five seconds to return, or the time that
     ///   [`Spawned::shutdown`] sets. It drains after the intake has stopped, and before the other
     ///   children do; see [`shutdown`](Self::shutdown). A future that is spawned during the
-    ///   shutdown still runs, and has the same time.
+    ///   shutdown still runs, and has the same time. If futures without a timeout keep arriving,
+    ///   the shutdown proceeds after it has waited eight times for all that were running.
     /// - **When its supervisor restarts a group, gives up, or is restarted or killed**, it is
     ///   dropped at once.
     ///

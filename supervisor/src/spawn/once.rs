@@ -124,6 +124,10 @@ impl OneShot {
         format!("{supervisor}/{}#{}", self.name, self.number).into()
     }
 
+    pub(crate) fn number(&self) -> u64 {
+        self.number
+    }
+
     pub(crate) fn is_stopping(&self) -> bool {
         self.state.locked().stopped_at.is_some()
     }

@@ -3,7 +3,8 @@
 //! They are the supervisor's work in flight. The state machine decides when they are stopped,
 //! awaited or dropped; see its module `draining`. Code outside the tree may add one at any time, so
 //! the supervisor accepts them until its other children have exited and the table is empty. Each
-//! phase has a deadline, so a steady supply of new futures cannot prolong a shutdown forever.
+//! phase has a deadline or a limited number of [`Rounds`], so a steady supply of new futures cannot
+//! prolong a shutdown forever.
 //!
 //! There may be a million futures, so no step visits them all. A stop or a kill takes effect at once
 //! through [`Orders`], and the supervisor's task then wakes the futures in slices. It also wakes them
@@ -26,6 +27,9 @@ use crate::spawn::OneShot;
 
 /// The maximum number of slots that an empty table retains.
 const SPARE: usize = 1024;
+
+/// The number of [`Rounds`] in a phase. The documentation of `Tree::spawn_once` states it.
+const ROUNDS_MAX: u32 = 8;
 
 /// What a supervisor has ordered all its one-shot futures to do. Each reads it before every poll.
 #[derive(Default)]
@@ -60,6 +64,19 @@ enum Phase {
     Closed { abandon_after: Option<Duration> },
 }
 
+/// Ends a phase that has no deadline, because one of its futures has no shutdown timeout.
+///
+/// A round lasts until the futures that were present at its start have exited. The later rounds are
+/// for follow-up work, which the supervisor cannot tell from a steady supply of new work.
+#[derive(Default)]
+struct Rounds {
+    begun: u32,
+    /// The current round waits for the futures up to this number.
+    up_to: u64,
+    /// How many of those have not exited. It stays at zero after the last round, or an empty one.
+    awaited: usize,
+}
+
 #[derive(Default)]
 pub(crate) struct OneShots {
     slots: Vec<Option<Arc<OneShot>>>,
@@ -75,6 +92,7 @@ pub(crate) struct OneShots {
     to_abandon: Range<usize>,
     /// The latest deadline that the last stop has found, or `None` if a future has none.
     latest: Option<Instant>,
+    rounds: Rounds,
     /// When to wake which slot. The entry of a future that has exited stays, and does no harm.
     alarms: BTreeSet<(Instant, usize)>,
     /// Whether this turn has woken an overdue future, which exits once the supervisor yields.
@@ -133,13 +151,37 @@ impl OneShots {
             self.slots = Vec::new();
             self.free = Vec::new();
         }
-        self.is_empty() && self.phase != Phase::Serving
+
+        if future.number() <= self.rounds.up_to {
+            self.rounds.awaited -= 1;
+            if self.rounds.awaited == 0 && self.rounds.begun < ROUNDS_MAX {
+                self.begin_round();
+            }
+        }
+        (self.is_empty() && self.phase != Phase::Serving) || self.has_had_its_rounds()
+    }
+
+    fn begin_round(&mut self) {
+        self.rounds = Rounds {
+            begun: self.rounds.begun + 1,
+            up_to: self.last_number,
+            awaited: self.len(),
+        };
+    }
+
+    /// Returns whether the current phase has no deadline, and has lasted long enough.
+    fn has_had_its_rounds(&self) -> bool {
+        matches!(self.phase, Phase::Awaited | Phase::AfterChildren)
+            && self.latest.is_none()
+            && self.rounds.awaited == 0
     }
 
     /// Begins to start the shutdown timeout of each future, and to find the latest deadline.
     fn stop_all(&mut self) {
         self.to_stop = 0..self.slots.len();
         self.latest = Some(Instant::now());
+        self.rounds = Rounds::default();
+        self.begin_round();
     }
 
     /// Wakes a slice of the futures that were killed, or else of those that are to be stopped.
@@ -199,9 +241,10 @@ impl OneShots {
     }
 
     fn is_due(&self) -> bool {
+        let has_expired = self.timer().is_some_and(|until| until <= Instant::now());
         !self.has_slices_left()
             && !self.has_woken_overdue
-            && self.timer().is_some_and(|until| until <= Instant::now())
+            && (has_expired || self.has_had_its_rounds())
     }
 }
 
