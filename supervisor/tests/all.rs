@@ -4,6 +4,7 @@
 #![allow(missing_docs)]
 
 mod actions;
+mod actor_drain;
 mod blocking;
 mod busy;
 mod change;
