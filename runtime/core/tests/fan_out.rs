@@ -1,16 +1,18 @@
 //! A message for thousands of subscribers or workers: its slices, its order and its cancellation.
 
-use std::future::poll_fn;
+use std::future::{pending, poll_fn};
 use std::pin::pin;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
-use std::task::Poll;
+use std::task::{Poll, Wake, Waker};
 use std::time::Duration;
 
 use futures_util::{FutureExt, future::BoxFuture, poll};
+use tokio::sync::Notify;
 use treewarden_runtime::{
-    Actor, Context, DeadLetterReason, Deliver, Ejection, Failure, Recipient, RecipientTell, Router,
-    Routing, SlowSubscriber, System, TellError, Topic, WorkerLoad,
+    Actor, Context, DeadLetterReason, Deliver, Ejection, Failure, Mailbox, Recipient,
+    RecipientTell, Router, Routing, SlowSubscriber, SpawnOptions, System, TellError, Topic,
+    WorkerLoad,
 };
 
 const SUBSCRIBERS: usize = 5000;
@@ -323,6 +325,43 @@ async fn deadlock_probe_polls_the_waits_of_a_publisher_in_slices() {
 
     assert_eq!(tells.polled.load(SeqCst), 2 * SUBSCRIBERS);
     assert!(largest.load(SeqCst) <= SLICE_MAX, "{largest:?} at once");
+}
+
+#[tokio::test(start_paused = true)]
+async fn stuck_mailboxes_are_checked_in_slices() {
+    /// Counts the senders that the check has woken.
+    #[derive(Default)]
+    struct Wakes(AtomicUsize, Notify);
+    impl Wake for Wakes {
+        fn wake(self: Arc<Self>) {
+            self.0.fetch_add(1, SeqCst);
+            self.1.notify_one();
+        }
+    }
+
+    let system = System::new("test");
+    let options = || SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let spawn = |_| system.spawn_with(options(), Runner).unwrap();
+    let actors: Vec<_> = (0..SUBSCRIBERS).map(spawn).collect();
+    for _ in 0..2 {
+        for actor in &actors {
+            assert!(actor.try_tell(pending().boxed()).is_ok());
+        }
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+
+    let wakes = Arc::<Wakes>::default();
+    let waker = Waker::from(wakes.clone());
+    let mut cx = std::task::Context::from_waker(&waker);
+    let tells = actors.iter().map(|actor| actor.tell(pending().boxed()));
+    let mut tells: Vec<_> = tells.collect();
+    for tell in &mut tells {
+        assert!(tell.poll_unpin(&mut cx).is_pending());
+    }
+
+    wakes.1.notified().await;
+    let step = largest_step(move || wakes.0.load(SeqCst)).await;
+    assert!(step <= SLICE_MAX, "{step} at once");
 }
 
 /// Awaits each future that it receives.

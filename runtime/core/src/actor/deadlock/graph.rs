@@ -68,10 +68,6 @@ impl<T> WaitGraph<T> {
         self.edges.contains_key(&id)
     }
 
-    pub(super) fn details(&self) -> impl Iterator<Item = &T> {
-        self.edges.values().map(|edge| &edge.details)
-    }
-
     pub(super) fn waits_of(&self, waiter: Waiter) -> impl Iterator<Item = WaitId> {
         self.waits_between(waiter, waiter)
     }

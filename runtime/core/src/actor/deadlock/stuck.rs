@@ -7,8 +7,7 @@
 //!    own, as in a `FuturesUnordered`.
 
 use std::{
-    cell::OnceCell,
-    mem,
+    collections::VecDeque,
     sync::{Arc, Weak},
     time::Duration,
 };
@@ -16,17 +15,22 @@ use std::{
 use tokio::{runtime::Handle, time::Instant};
 use treewarden_base::sync::MutexExt;
 
-use super::{DeadlockDetector, Target, waits::FirstSenders};
-use crate::{actor::cell::Cell, mailbox::WaitersView};
+use super::{DeadlockDetector, Target};
+use crate::{
+    actor::cell::{Cell, poll_budget::YieldNow},
+    mailbox::WaitersView,
+};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// The number of lists after which a check yields, so that the actors that it probes never pile up.
+const CHECKED_AT_ONCE: usize = 56;
 /// How long a list must be stuck before the first warning. The threshold doubles after each
 /// warning.
 const FIRST_WARNING: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 pub(super) struct WatchedLists {
-    lists: Vec<WatchedList>,
+    lists: VecDeque<WatchedList>,
     has_task: bool,
 }
 
@@ -56,7 +60,7 @@ impl DeadlockDetector {
 
     fn watch_target(self: &Arc<Self>, target: Weak<dyn Target>) {
         let mut watched = self.lists.locked();
-        watched.lists.push(WatchedList {
+        watched.lists.push_back(WatchedList {
             target,
             front: None,
             woken: None,
@@ -74,15 +78,23 @@ impl DeadlockDetector {
     }
 
     /// Checks all lists, and returns whether any remain.
-    fn check_lists(&self, now: Instant) -> bool {
-        // The lists are taken out, so that they are checked without the lock.
-        let mut lists = mem::take(&mut self.lists.locked().lists);
-        let first_senders = OnceCell::new();
-        lists.retain_mut(|list| self.check_list(list, now, &first_senders));
+    async fn check_lists(&self, now: Instant) -> bool {
+        let mut unchecked = self.lists.locked().lists.len();
+        while unchecked > 0 {
+            // A slice is taken out, so that it is checked without the lock. It returns before the
+            // yield, at which this task may be dropped.
+            let count = unchecked.min(CHECKED_AT_ONCE);
+            let mut slice: Vec<_> = self.lists.locked().lists.drain(..count).collect();
+            slice.retain_mut(|list| self.check_list(list, now));
+            self.lists.locked().lists.extend(slice);
 
-        // Other threads may have added lists in the meantime.
+            unchecked -= count;
+            if unchecked > 0 {
+                YieldNow::default().await;
+            }
+        }
+
         let mut watched = self.lists.locked();
-        watched.lists.append(&mut lists);
         if watched.lists.is_empty() {
             // This also clears `has_task`, so the next watched list starts a new task.
             *watched = WatchedLists::default();
@@ -91,12 +103,7 @@ impl DeadlockDetector {
     }
 
     /// Checks one list, and returns whether it still has senders.
-    fn check_list(
-        &self,
-        list: &mut WatchedList,
-        now: Instant,
-        first_senders: &OnceCell<FirstSenders>,
-    ) -> bool {
+    fn check_list(&self, list: &mut WatchedList, now: Instant) -> bool {
         let Some(target) = list.target.upgrade() else {
             return false;
         };
@@ -122,9 +129,8 @@ impl DeadlockDetector {
 
         if now - since >= list.next_warning {
             list.next_warning *= 2;
-            let first_senders = first_senders.get_or_init(|| self.waits.locked().first_senders());
-            let first = first_senders.get(&target.address());
-            Self::warn_of_long_wait(&*target, view, now - since, first.cloned());
+            let first = self.waits.locked().first_sender(target.address());
+            Self::warn_of_long_wait(&*target, view, now - since, first);
         }
         true
     }
@@ -153,8 +159,10 @@ impl Checker {
     async fn run(mut self) {
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
-            let detector = self.0.upgrade();
-            if !detector.is_some_and(|detector| detector.check_lists(Instant::now())) {
+            let Some(detector) = self.0.upgrade() else {
+                return;
+            };
+            if !detector.check_lists(Instant::now()).await {
                 // Disarm the drop, because a newly watched list may already have started another
                 // task.
                 self.0 = Weak::new();

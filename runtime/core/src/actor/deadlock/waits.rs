@@ -1,7 +1,7 @@
 //! Keeps the graph up to date with the waits of handlers and tasks, and acts on its cycles.
 
 use std::{
-    collections::HashMap,
+    collections::BTreeMap,
     fmt,
     sync::Arc,
     task::{Poll, Waker},
@@ -67,6 +67,8 @@ impl fmt::Display for Question {
 #[derive(Default)]
 pub(super) struct Waits {
     graph: WaitGraph<Entry>,
+    /// The paths of the actors that wait for capacity, for the warning about a long wait.
+    senders: BTreeMap<Place, Arc<str>>,
     overdraft_log: Pause,
     refusal_log: Pause,
 }
@@ -76,15 +78,23 @@ struct Entry {
     /// The actors that can end the wait. A wait for tasks has the actor that owns them.
     targets: Vec<Arc<dyn Target>>,
     waker: Waker,
-    /// The path of the waiting actor, for the warning about a long wait for capacity.
-    path: Option<Arc<str>>,
     /// The cycle that this wait was chosen to break. Its next poll does that.
     breaks: Option<Arc<Cycle>>,
     /// Whether the log has named this wait as part of an endless cycle.
     is_reported: bool,
 }
 
+/// The address of an actor, and the ticket of a sender in its wait list.
+type Place = (usize, u64);
+
 impl Entry {
+    fn place(&self) -> Option<Place> {
+        match self.wait {
+            Wait::Capacity { ticket } => Some((self.targets[0].address(), ticket)),
+            Wait::Reply(_) | Wait::Tasks(_) | Wait::Workers => None,
+        }
+    }
+
     /// A sender stays registered until its next poll, although it may have been served.
     fn is_blocking(&self) -> bool {
         match self.wait {
@@ -194,27 +204,23 @@ impl Waits {
         Cycle(steps.collect())
     }
 
-    /// Returns the path of the actor that has waited longest for capacity in each mailbox.
-    pub(super) fn first_senders(&self) -> FirstSenders {
-        let senders = self.graph.details().filter_map(|entry| match entry.wait {
-            Wait::Capacity { ticket } => {
-                Some((ticket, entry.targets[0].address(), entry.path.clone()?))
-            }
-            _ => None,
-        });
-        let mut senders: Vec<_> = senders.collect();
-        senders.sort_unstable_by_key(|(ticket, ..)| *ticket);
+    /// Returns the path of the actor that has waited longest for capacity in `target`.
+    pub(super) fn first_sender(&self, target: usize) -> Option<Arc<str>> {
+        let (_, path) = self
+            .senders
+            .range((target, 0)..=(target, u64::MAX))
+            .next()?;
+        Some(path.clone())
+    }
 
-        let mut first = FirstSenders::new();
-        for (_, target, path) in senders {
-            first.entry(target).or_insert(path);
+    fn remove(&mut self, id: WaitId) -> Option<Entry> {
+        let entry = self.graph.remove(id)?;
+        if let Some(place) = entry.place() {
+            self.senders.remove(&place);
         }
-        first
+        Some(entry)
     }
 }
-
-/// The path of a sender, by the address of the actor for which it waits.
-pub(super) type FirstSenders = HashMap<usize, Arc<str>>;
 
 impl DeadlockDetector {
     /// Returns the node that a snapshot shows below an actor, if that actor is part of a cycle.
@@ -281,7 +287,6 @@ impl Registration {
             wait,
             targets,
             waker: waker.clone(),
-            path: None,
             breaks: None,
             is_reported: false,
         };
@@ -338,8 +343,10 @@ impl Registration {
         scope::defer(move |core| {
             let path = core.path();
             let mut waits = detector.waits.locked();
-            if waits.graph.contains(id) {
-                waits.graph.get_mut(id).path = Some(path);
+            if waits.graph.contains(id)
+                && let Some(place) = waits.graph.get(id).place()
+            {
+                waits.senders.insert(place, path);
             }
         });
     }
@@ -361,7 +368,7 @@ impl Registration {
 impl Drop for Registration {
     fn drop(&mut self) {
         // The entry may have the last reference to an actor, so it is dropped after the lock.
-        let _entry = self.detector.waits.locked().graph.remove(self.id);
+        let _entry = self.detector.waits.locked().remove(self.id);
     }
 }
 
