@@ -19,6 +19,8 @@ struct Number {
     /// The current number of concurrent reads. `most` is its maximum so far.
     reading: AtomicU64,
     most: Arc<AtomicU64>,
+    /// The number of tasks that run for the whole life of the actor.
+    background_tasks: usize,
 }
 
 enum Get {
@@ -35,6 +37,13 @@ impl SharedState for Number {
     type Read = Get;
     type Write = Add;
     type Error = Failure;
+
+    async fn started(&mut self, cx: &mut Context<Shared<Self>>) -> Result<(), Failure> {
+        for _ in 0..self.background_tasks {
+            cx.spawn(std::future::pending()).await;
+        }
+        Ok(())
+    }
 
     async fn read(&self, get: Get) -> Result<(), Failure> {
         let reading = self.reading.fetch_add(1, Ordering::SeqCst) + 1;
@@ -141,8 +150,21 @@ async fn failure_drops_the_other_reads() {
 
 #[tokio::test(start_paused = true)]
 async fn reads_that_tell_their_own_full_mailbox_do_not_deadlock() {
+    store_ten_times(Number::default()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn background_task_does_not_hide_a_deadlock_of_reads() {
+    let state = Number {
+        background_tasks: 1,
+        ..Number::default()
+    };
+    store_ten_times(state).await;
+}
+
+async fn store_ten_times(state: Number) {
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
-    let shared = Shared::new(Number::default()).reads_max(2);
+    let shared = Shared::new(state).reads_max(2);
     let number = System::new("test").spawn_with(options, shared).unwrap();
 
     let stores = async {

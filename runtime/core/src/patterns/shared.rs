@@ -137,6 +137,9 @@ pub struct Shared<S> {
     state: Arc<S>,
     reads: Arc<Semaphore>,
     reads_max: u32,
+    /// The task number from which on all running tasks are reads. Other tasks start only while no
+    /// read runs, so their numbers are lower.
+    first_read: u64,
 }
 
 impl<S: SharedState> Shared<S> {
@@ -146,6 +149,7 @@ impl<S: SharedState> Shared<S> {
             state: Arc::new(state),
             reads: Arc::new(Semaphore::new(READS_MAX as usize)),
             reads_max: READS_MAX,
+            first_read: 0,
         }
     }
 
@@ -161,14 +165,43 @@ impl<S: SharedState> Shared<S> {
     async fn permits(&self, count: u32, cx: &mut Context<Self>) -> OwnedSemaphorePermit {
         match self.reads.clone().try_acquire_many_owned(count) {
             Ok(permits) => permits,
-            Err(_) => Box::pin(wait_for_reads(self.reads.clone(), count, cx.cell.clone())).await,
+            Err(_) => Box::pin(self.wait_for_permits(count, cx.cell.clone())).await,
         }
     }
 
-    async fn begin_read(&self, cx: &mut Context<Self>) -> Reading<S> {
+    /// Waits for `count` permits. The reads that hold them may be waiting for their own actor, so
+    /// the deadlock detector must see this as a wait for their tasks.
+    async fn wait_for_permits(&self, count: u32, actor: Arc<dyn Target>) -> OwnedSemaphorePermit {
+        let mut acquiring = pin!(self.reads.clone().acquire_many_owned(count));
+        let tasks = actor.core().tasks();
+        let running = || self.running_reads();
+        // With a limit of 0, this wait never completes.
+        let mut reporting = pin!(tasks.wait_for_newest(self.first_read, running, 0, actor.clone()));
+
+        let permits = poll_fn(|cx| {
+            let polled = acquiring.as_mut().poll(cx);
+            if polled.is_pending() {
+                let _ = reporting.as_mut().poll(cx);
+            }
+            polled
+        });
+        permits.await.expect("it is never closed")
+    }
+
+    fn running_reads(&self) -> usize {
+        Arc::strong_count(&self.state) - 1
+    }
+
+    async fn begin_read(&mut self, cx: &mut Context<Self>) -> Reading<S> {
+        if self.running_reads() == 0 {
+            self.first_read = cx.cell.core.tasks().next_number();
+        }
+
+        // The state is shared only afterwards, so that this read does not count during the wait.
+        let permit = self.permits(1, cx).await;
         Reading {
             state: self.state.clone(),
-            _permit: self.permits(1, cx).await,
+            _permit: permit,
         }
     }
 
@@ -181,32 +214,6 @@ impl<S: SharedState> Shared<S> {
             all,
         )
     }
-}
-
-/// Waits for `count` permits. The reads that hold them may be waiting for their own actor, so the
-/// deadlock detector must see this as a wait for the actor's tasks.
-async fn wait_for_reads(
-    reads: Arc<Semaphore>,
-    count: u32,
-    actor: Arc<dyn Target>,
-) -> OwnedSemaphorePermit {
-    let mut acquiring = pin!(reads.acquire_many_owned(count));
-    let mut reporting = pin!(async {
-        let tasks = actor.core().tasks();
-        loop {
-            let running = tasks.running();
-            tasks.clone().wait_below(running, actor.clone()).await;
-        }
-    });
-
-    let permits = poll_fn(|cx| {
-        let polled = acquiring.as_mut().poll(cx);
-        if polled.is_pending() {
-            let _ = reporting.as_mut().poll(cx);
-        }
-        polled
-    });
-    permits.await.expect("it is never closed")
 }
 
 /// A running read. The field order releases the state before the permit.
@@ -255,7 +262,7 @@ impl<S: SharedState> Actor for Shared<S> {
 
     async fn stopped(&mut self, reason: &ExitReason, cx: &mut Context<Self>) {
         // The cleanup needs the state alone, and must not wait for the reads after a failure.
-        if !reason.is_orderly() && Arc::strong_count(&self.state) > 1 {
+        if !reason.is_orderly() && self.running_reads() > 0 {
             cx.cell.core.end_resources();
         }
         let (state, _all) = self.alone(cx).await;

@@ -66,7 +66,7 @@ impl fmt::Display for Cycle {
             match &step.wait {
                 Wait::Capacity { .. } => write!(f, "{path} waits for capacity in {next}"),
                 Wait::Reply(question) => write!(f, "{path} asks {next} ({question})"),
-                Wait::Tasks(_) => write!(f, "{path} waits for one of its tasks to end"),
+                Wait::Tasks { .. } => write!(f, "{path} waits for one of its tasks to end"),
                 Wait::Workers => write!(f, "{path} waits for a work queue of {next}"),
             }?;
         }

@@ -16,8 +16,12 @@ pub(super) struct WaitId {
 pub(super) enum Awaited {
     /// The handlers of the actors with these addresses.
     Actors(Vec<usize>),
-    /// The tasks of an actor, which has `count` of them.
-    Tasks { actor: usize, count: usize },
+    /// The tasks of an actor from the number `first` on, of which `count` run.
+    Tasks {
+        actor: usize,
+        first: u64,
+        count: usize,
+    },
 }
 
 struct Edge<T> {
@@ -110,10 +114,14 @@ impl<T> WaitGraph<T> {
     fn awaited_by(&self, id: WaitId) -> Vec<Waiter> {
         match self.edges[&id].awaited {
             Awaited::Actors(ref actors) => actors.iter().copied().map(Waiter::Actor).collect(),
-            Awaited::Tasks { actor, count } => {
+            Awaited::Tasks {
+                actor,
+                first,
+                count,
+            } => {
                 // The graph knows only the tasks that wait.
                 let task = |number| Waiter::Task { actor, number };
-                let waits = self.waits_between(task(0), task(u64::MAX));
+                let waits = self.waits_between(task(first), task(u64::MAX));
                 let mut tasks: Vec<_> = waits.map(|wait| wait.waiter).collect();
                 tasks.dedup();
                 if tasks.len() < count {
@@ -230,7 +238,11 @@ mod tests {
         let first_task = task_waits(0, 2);
         let second_task = task_waits(1, 3);
         let back = wait(&mut graph, 2, &[1]);
-        let tasks = |count| Awaited::Tasks { actor: 1, count };
+        let tasks = |count| Awaited::Tasks {
+            actor: 1,
+            first: 0,
+            count,
+        };
         let three_tasks = graph.add(Waiter::Actor(1), tasks(3), true);
         let two_tasks = graph.add(Waiter::Actor(1), tasks(2), true);
         assert_eq!(cycle(&graph, back), None, "actor 3 can end a task");
@@ -252,7 +264,12 @@ mod tests {
                 let task = Waiter::Task { actor, number };
                 graph.add(task, Awaited::Actors(vec![other]), true);
             }
-            graph.add(Waiter::Actor(actor), Awaited::Tasks { actor, count }, true)
+            let tasks = Awaited::Tasks {
+                actor,
+                first: 0,
+                count,
+            };
+            graph.add(Waiter::Actor(actor), tasks, true)
         });
 
         assert_eq!(cycle(&graph, first).map(|cycle| cycle.len()), Some(4));

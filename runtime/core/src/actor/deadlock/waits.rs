@@ -39,8 +39,12 @@ pub(crate) enum Wait {
         ticket: u64,
     },
     Reply(Question),
-    /// The end of a task, because the actor has its maximum number of them.
-    Tasks(Arc<Tasks>),
+    /// The end of one of the `count` tasks that run and have a number from `first` on.
+    Tasks {
+        tasks: Arc<Tasks>,
+        first: u64,
+        count: usize,
+    },
     /// Capacity in a work queue, which any of its workers can free.
     Workers,
 }
@@ -91,7 +95,7 @@ impl Entry {
     fn place(&self) -> Option<Place> {
         match self.wait {
             Wait::Capacity { ticket } => Some((self.targets[0].address(), ticket)),
-            Wait::Reply(_) | Wait::Tasks(_) | Wait::Workers => None,
+            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers => None,
         }
     }
 
@@ -102,7 +106,7 @@ impl Entry {
                 self.breaks.is_none() && self.targets[0].is_sender_waiting(ticket)
             }
             Wait::Workers => self.breaks.is_none(),
-            Wait::Reply(_) | Wait::Tasks(_) => true,
+            Wait::Reply(_) | Wait::Tasks { .. } => true,
         }
     }
 }
@@ -172,7 +176,7 @@ impl Waits {
                 Wait::Capacity { .. } if entry.targets[0].can_overdraw() => 0,
                 Wait::Workers => 1,
                 Wait::Capacity { .. } => 2,
-                Wait::Reply(_) | Wait::Tasks(_) => return None,
+                Wait::Reply(_) | Wait::Tasks { .. } => return None,
             };
             Some((rank, position))
         });
@@ -268,7 +272,7 @@ impl Registration {
         }
         match wait {
             _ if !is_chased => {}
-            Wait::Tasks(tasks) => tasks.probe(),
+            Wait::Tasks { tasks, .. } => tasks.probe(),
             _ => targets.iter().for_each(|target| target.probe()),
         }
     }
@@ -276,10 +280,11 @@ impl Registration {
     fn new(wait: Wait, targets: Vec<Arc<dyn Target>>, waker: &Waker) -> Option<Box<Self>> {
         let waiter = scope::waiter()?;
         let detector = targets.first()?.core().system.deadlock_detector().clone();
-        let awaited = match &wait {
-            Wait::Tasks(tasks) => Awaited::Tasks {
+        let awaited = match wait {
+            Wait::Tasks { first, count, .. } => Awaited::Tasks {
                 actor: waiter.actor(),
-                count: tasks.running(),
+                first,
+                count,
             },
             _ => Awaited::Actors(targets.iter().map(|target| target.address()).collect()),
         };

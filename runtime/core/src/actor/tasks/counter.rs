@@ -58,12 +58,31 @@ impl Tasks {
         self.max.store(max, Ordering::Relaxed);
     }
 
+    /// Returns the number that the next task gets.
+    pub(crate) fn next_number(&self) -> u64 {
+        self.started.load(Ordering::Relaxed)
+    }
+
     /// Waits until fewer than `limit` tasks run. `actor` owns the tasks.
     pub(crate) async fn wait_below(self: Arc<Self>, limit: usize, actor: Arc<dyn Target>) {
+        let running = || self.running();
+        self.wait_for_newest(0, running, limit, actor).await;
+    }
+
+    /// Like [`wait_below`](Self::wait_below), but only for the tasks from the number `first` on.
+    /// `running` returns how many of those run.
+    pub(crate) async fn wait_for_newest(
+        self: &Arc<Self>,
+        first: u64,
+        running: impl Fn() -> usize,
+        limit: usize,
+        actor: Arc<dyn Target>,
+    ) {
         loop {
             let mut ended = pin!(self.ended.notified());
             ended.as_mut().enable();
-            if self.running() < limit {
+            let count = running();
+            if count < limit {
                 return;
             }
 
@@ -74,7 +93,12 @@ impl Tasks {
             poll_fn(|cx| {
                 let polled = ended.as_mut().poll(cx);
                 if polled.is_pending() && scope::is_probed() {
-                    let wait = Wait::Tasks(self.clone());
+                    let tasks = self.clone();
+                    let wait = Wait::Tasks {
+                        tasks,
+                        first,
+                        count,
+                    };
                     Registration::report(&mut registration, wait, vec![actor.clone()], cx.waker());
                 }
                 polled
