@@ -544,3 +544,11 @@ async fn abandoned_handler_cannot_fail_the_next_incarnation() {
     actor.stop();
     assert_eq!(life(&soon(lives.recv()).await.unwrap()), "exited 2: normal");
 }
+
+#[tokio::test(start_paused = true)]
+async fn start_that_a_retirement_overtakes_is_reported_as_failed() {
+    let mut hosted = Hosted::puppet();
+    hosted.handle.start();
+    hosted.handle.retire();
+    assert_eq!(hosted.next().await, "start failed 1: killed");
+}

@@ -218,7 +218,7 @@ impl HostHandle {
     }
 
     /// Ends the address between incarnations. Queued messages become dead letters, monitors are
-    /// notified that the address is gone, and its task exits.
+    /// notified that the address is gone, and its task exits. A start that is still pending fails.
     pub fn retire(&self) {
         self.target.retire();
     }

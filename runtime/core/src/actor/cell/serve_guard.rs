@@ -58,6 +58,8 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             self.discard_queue(DeadLetterReason::Stopped);
         }
         if core.commands() & command::RETIRE != 0 {
+            // The start stays pending, so that `end` reports its failure.
+            core.send_command(taken & command::START);
             Some(Command::Retire)
         } else if taken & command::START != 0 {
             Some(Command::Start)
