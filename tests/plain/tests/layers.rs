@@ -1,7 +1,7 @@
 //! Tests the resilience policies behind requests: their deadlines, and the tower layers.
 
 use std::convert::Infallible;
-use std::future::{pending, poll_fn};
+use std::future::{pending, poll_fn, ready};
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
@@ -25,7 +25,7 @@ use treewarden::resilience::dependency::{Dependency, DependencyConfig, Reason};
 use treewarden::resilience::keyed::KeyedConfig;
 use treewarden::resilience::limiter::{Algorithm, LimiterConfig};
 use treewarden::resilience::rate::RateConfig;
-use treewarden::resilience::retry::{Class, Idempotency};
+use treewarden::resilience::retry::{Attempt, Class, Idempotency, RetryConfig};
 use treewarden::runtime::{Criticality, MessageContext};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -483,4 +483,38 @@ async fn limiter_learns_of_a_timeout_but_not_of_a_client_that_leaves() {
 
     assert_eq!(send(server, request(&[])).await.unwrap().status(), 504);
     assert_eq!((limiter.limit(), limiter.in_flight()), (18, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn refused_retry_after_a_timeout_does_not_invite_another_one() {
+    type BoxError = Box<dyn std::error::Error + Send + Sync>;
+    let respond = async |error: BoxError| {
+        let mut error = Some(error);
+        let handler = Handler(|_| ready(Err::<Response<()>, _>(error.take().unwrap())));
+        let service = RequestLayer::new().layer(handler);
+        summary(&send(service, request(&[])).await.unwrap())
+    };
+
+    for (first, attempts, expected) in [
+        (AskError::Refused, 1, "503 after 1"),
+        (AskError::Timeout, 2, "502"),
+    ] {
+        let attempt = |attempt: Attempt| match attempt.number {
+            1 => ready(Err::<(), _>(first)),
+            _ => ready(Err(AskError::Refused)),
+        };
+
+        let dependency = dependency();
+        let call = dependency.run(Idempotency::Natural, treewarden::classify::ask, attempt);
+        let no_answer = call.await.unwrap_err();
+        assert_eq!(no_answer.error, Some(AskError::Refused));
+        assert_eq!(respond(no_answer.clone().into()).await, expected);
+        // The chain of an `Arc` skips the error that it contains.
+        assert_eq!(respond(Arc::new(no_answer).into()).await, expected);
+
+        let retry = RetryConfig::default().attempts_max(attempts);
+        let retry = retry.build().unwrap();
+        let call = retry.run(Idempotency::Natural, treewarden::classify::ask, attempt);
+        assert_eq!(respond(call.await.unwrap_err().into()).await, expected);
+    }
 }

@@ -29,7 +29,8 @@ pub enum Refusal {
     Busy,
     /// Its deadline has passed. 504; `DEADLINE_EXCEEDED`.
     TooLate,
-    /// The actor is stopped, or its node can't be reached. 502; `UNAVAILABLE`.
+    /// The actor is stopped, its node can't be reached, or it has refused the retry of a request
+    /// that may have been handled. 502; `UNAVAILABLE`.
     Gone,
     /// The message is larger than the mailbox may hold. 413; `RESOURCE_EXHAUSTED`.
     TooLarge,
@@ -86,20 +87,21 @@ impl Refusal {
     /// Classifies a service error by the first known error in its chain. Unknown errors are
     /// `Failed`.
     pub(super) fn of(error: &(dyn Error + 'static)) -> Self {
-        let mut cause = Some(error);
-        while let Some(error) = cause {
-            if let Some(refusal) = error.downcast_ref::<Self>() {
-                return *refusal;
-            }
-            if let Some(error) = error.downcast_ref::<AskError>() {
-                return (*error).into();
-            }
-            if let Some(error) = error.downcast_ref::<RoutedAskError>() {
-                return (*error).into();
-            }
-            cause = error.source();
+        if let Some(refusal) = error.downcast_ref::<Self>() {
+            return *refusal;
         }
-        Self::Failed
+        if let Some(error) = error.downcast_ref::<AskError>() {
+            return (*error).into();
+        }
+        if let Some(error) = error.downcast_ref::<RoutedAskError>() {
+            return (*error).into();
+        }
+
+        // The source of a retried call is only its last attempt, and an earlier one may have run.
+        match error.source().map_or(Self::Failed, Self::of) {
+            refusal if refusal.asks_for_retry() && is_in_doubt(error) => Self::Gone,
+            refusal => refusal,
+        }
     }
 
     /// Builds a response without a body, for gRPC or plain HTTP.
@@ -124,6 +126,16 @@ impl Refusal {
         }
         response
     }
+}
+
+/// Returns whether `error` describes a call that may have had an effect: a `NoAnswer` in doubt, or
+/// a `RetryError` after several attempts.
+///
+/// Only the text shows that. Both types are generic and belong to a crate that this one does not
+/// depend on, and a wrapper such as an `Arc` or `anyhow::Error` removes them from the chain.
+fn is_in_doubt(error: &dyn Error) -> bool {
+    let text = error.to_string();
+    text.contains("may have been handled") || text.contains(" attempts, because ")
 }
 
 impl From<AskError> for Refusal {
