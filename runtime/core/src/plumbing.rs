@@ -13,6 +13,7 @@
 //! | [`Intake`] | remote senders that a drain waits for |
 //! | [`noting_drains`] | retries that outlast the drain of an actor |
 //! | [`routing`] | routers whose targets are not local actors |
+//! | [`DirectTell`], [`Withdrawal`] | blocking tells through a name or a router |
 //! | `wire` | replies that travel to other nodes; postcard with a limit on nesting |
 //! | [`spans`] | subscriber layers that assign span IDs, and code that creates spans |
 //! | [`contain`], [`Contained`], [`Deferral`] | running and dropping the values of users |
@@ -26,6 +27,7 @@ pub use crate::{
         host, injection,
         intake::Intake,
         monitor::{MonitorFeed, MonitorRequest},
+        withdrawal::{DirectTell, Withdrawal},
     },
     base::{
         erased,

@@ -2,9 +2,11 @@
 
 use std::{fmt, sync::Arc, time::Duration};
 
-use treewarden_runtime::{ActorRef, Deliver, Recipient, RecipientTell, Reply, Tell, TellError};
+use treewarden_runtime::{
+    ActorRef, Deliver, Recipient, RecipientTell, Reply, Tell, TellError, plumbing::DirectTell,
+};
 
-use super::{calls::DirectTell, entry::Address};
+use super::entry::Address;
 use crate::remote::{RemoteAskError, RemoteMessage, RemoteRef, RemoteTell, RemoteTellError};
 
 /// A reference to a local or remote actor that was found by name or in a group.

@@ -187,8 +187,12 @@ async fn blocking_tell_that_times_out_is_never_handled() {
     node.groups().register("desk", &actor).unwrap();
     node.groups().join("desks", &actor).unwrap();
 
-    let clients: [DeskClient; 3] = [
+    let router = Router::new(Routing::RoundRobin);
+    router.add(actor.clone());
+
+    let clients: [DeskClient; 4] = [
         actor.into(),
+        router.into(),
         node.groups().named("desk").into(),
         node.groups().router("desks", Routing::RoundRobin).into(),
     ];

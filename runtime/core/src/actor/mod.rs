@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `mod`, `context`, `failure_handle` | the trait, and what its handlers can do |
 //! | `reference`, `recipient` | references to an address |
-//! | `tell`, `ask`, `blocking` | sending messages |
+//! | `tell`, `ask`, `blocking`, `withdrawal` | sending messages |
 //! | `deadline` | the timer of an ask |
 //! | `cell/` | the state that all references share, and the run loop |
 //! | `timer/`, `tasks/`, `monitor/` | further sources of an actor's messages |
@@ -38,6 +38,7 @@ pub(crate) mod tasks;
 pub(crate) mod tell;
 pub(crate) mod timer;
 pub(crate) mod watchdog;
+pub(crate) mod withdrawal;
 
 use std::{any::type_name, future::Future};
 

@@ -11,10 +11,10 @@ use std::{
 use tokio::{runtime::Handle, task::coop::unconstrained};
 use treewarden_runtime::{
     AskError, BlockingAskError, MessageContext,
-    plumbing::{block_on, is_async_context},
+    plumbing::{Withdrawal, block_on, is_async_context},
 };
 
-use super::{ActorHandle, HandleAsk, HandleTell, Route, tell::Withdrawal};
+use super::{ActorHandle, HandleAsk, HandleTell, Route};
 use crate::{
     groups::{ClusterRef, ClusterTellError},
     remote::{RemoteAskError, RemoteMessage},
@@ -51,9 +51,6 @@ impl<M: RemoteMessage> HandleTell<'_, M> {
     /// # Errors
     ///
     /// See [`BlockingCallError`]. In async code, the tell fails if it would have to wait.
-    ///
-    /// The worker of a local router can still take the message at the moment of such a failure or of
-    /// a timeout. [`Router::blocking_tell`](treewarden_runtime::Router::blocking_tell) rules that out.
     pub fn blocking(
         mut self,
         timeout: Duration,

@@ -18,7 +18,6 @@ use std::{
 
 use treewarden_runtime::{ActorRef, Router, routing::Routes};
 
-pub(super) use self::tell::DirectTell;
 pub(crate) use self::travel::add_site;
 pub use self::{
     ask::HandleAsk, blocking::BlockingCallError, keyed::KeyedHandle, monitor::ClusterMonitor,

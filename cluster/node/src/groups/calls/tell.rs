@@ -1,13 +1,12 @@
 //! Tells through an [`ActorHandle`].
 
 use std::{
-    cell::Cell,
     fmt,
     pin::Pin,
-    task::{Context, Poll, ready},
+    task::{Context, Poll},
 };
 
-use treewarden_runtime::{RouteError, Tell, TellError};
+use treewarden_runtime::{RouteError, Tell, TellError, plumbing::Withdrawal};
 
 use super::{ActorHandle, Route};
 use crate::{
@@ -112,72 +111,13 @@ enum Telling<'a, M> {
     Routed(Pin<Box<dyn Future<Output = Told<M>> + Send + 'a>>),
 }
 
-/// The result of withdrawing a tell that has not completed.
-#[derive(Clone, Copy)]
-pub(super) enum Withdrawal {
-    Done,
-    /// The message was queued after the last poll.
-    TooLate,
-}
-
-impl Withdrawal {
-    fn of<M>(returned: Option<M>) -> Self {
-        returned.map_or(Self::TooLate, |_| Self::Done)
-    }
-}
-
-thread_local! {
-    /// The result of the last [`DirectTell`] that this thread has dropped before its completion. The
-    /// future of a route hides that tell, and a drop returns nothing.
-    static WITHDRAWAL: Cell<Withdrawal> = const { Cell::new(Withdrawal::Done) };
-}
-
 impl<M: RemoteMessage> HandleTell<'_, M> {
     /// Withdraws a tell that has not completed.
     pub(super) fn withdraw(self) -> Withdrawal {
         match self.telling {
             Telling::Local(tell) => Withdrawal::of(tell.cancel()),
             Telling::Remote(tell) => Withdrawal::of(tell.cancel()),
-            Telling::Routed(tell) => {
-                WITHDRAWAL.set(Withdrawal::Done);
-                drop(tell);
-                WITHDRAWAL.get()
-            }
-        }
-    }
-}
-
-/// Awaits the tell to the actor that a route has chosen, and records the result of its withdrawal.
-pub(in crate::groups) struct DirectTell<T, M> {
-    /// `None` after the completion.
-    tell: Option<T>,
-    cancel: fn(T) -> Option<M>,
-}
-
-impl<T, M> DirectTell<T, M> {
-    pub(in crate::groups) fn new(tell: T, cancel: fn(T) -> Option<M>) -> Self {
-        let tell = Some(tell);
-        Self { tell, cancel }
-    }
-}
-
-impl<T: Future + Unpin, M> Future for DirectTell<T, M> {
-    type Output = T::Output;
-
-    #[inline]
-    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<T::Output> {
-        let tell = self.tell.as_mut().expect("the tell has not completed");
-        let told = ready!(Pin::new(tell).poll(cx));
-        self.tell = None;
-        Poll::Ready(told)
-    }
-}
-
-impl<T, M> Drop for DirectTell<T, M> {
-    #[inline]
-    fn drop(&mut self) {
-        if let Some(tell) = self.tell.take() {
-            WITHDRAWAL.set(Withdrawal::of((self.cancel)(tell)));
+            Telling::Routed(tell) => Withdrawal::by_dropping(tell),
         }
     }
 }

@@ -4,7 +4,11 @@ use std::{future::Future, sync::Arc};
 
 use super::target::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target};
 use crate::{
-    actor::reference::{ActorRef, AddressState},
+    actor::{
+        reference::{ActorRef, AddressState},
+        tell::Tell,
+        withdrawal::DirectTell,
+    },
     base::hash::hash_of,
     failure::exit::ExitReason,
     message::{
@@ -96,7 +100,8 @@ impl<M: Send + 'static> Target for Worker<M> {
     }
 
     async fn tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
-        self.reference.tell(message).await.map_err(refusal)
+        let tell = DirectTell::new(self.reference.tell(message), Tell::cancel);
+        tell.await.map_err(refusal)
     }
 
     fn ask<T, F>(
