@@ -10,8 +10,8 @@ use std::time::Duration;
 use futures_util::{FutureExt, future::BoxFuture, poll};
 use tokio::sync::Notify;
 use treewarden_runtime::{
-    Actor, Context, DeadLetterReason, Deliver, Ejection, Failure, Mailbox, Recipient,
-    RecipientTell, Router, Routing, SlowSubscriber, SpawnOptions, System, TellError, Topic,
+    Actor, ActorRef, Context, DeadLetterReason, Deliver, Ejection, Failure, Mailbox, Recipient,
+    RecipientTell, Reply, Router, Routing, SlowSubscriber, SpawnOptions, System, TellError, Topic,
     WorkerLoad,
 };
 
@@ -419,4 +419,53 @@ async fn share_of_ejected_workers_follows_readmissions_removals_and_time() {
     tokio::time::sleep(LENGTH).await;
     router.eject(&workers[4], None);
     assert!(!fails_and_is_ejected(5));
+}
+
+/// Ignores its messages.
+struct Idle;
+
+impl Actor for Idle {
+    type Msg = ();
+    type Error = Failure;
+
+    async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+fn large_router() -> (Router<()>, Vec<ActorRef<()>>) {
+    let system = System::new("test");
+    let router = Router::new(Routing::RoundRobin);
+    let workers: Vec<_> = (0..SUBSCRIBERS).map(|_| system.spawn(Idle)).collect();
+    workers.iter().for_each(|worker| router.add(worker.clone()));
+    (router, workers)
+}
+
+#[tokio::test]
+async fn large_broadcast_yields_and_reaches_all_workers_even_if_dropped() {
+    // This task never yields, so the messages stay in the mailboxes.
+    let (router, workers) = large_router();
+    let queued = || workers.iter().map(ActorRef::queue_depth).sum::<usize>();
+
+    let mut broadcast = Box::pin(router.broadcast(()));
+    while queued() == 0 {
+        let _ = poll!(&mut broadcast);
+    }
+    assert!(queued() <= 128, "{} at once", queued());
+    drop(broadcast);
+    assert_eq!(queued(), SUBSCRIBERS);
+
+    assert_eq!(router.broadcast(()).await.told, SUBSCRIBERS);
+}
+
+#[tokio::test]
+async fn large_gather_yields_while_it_selects_its_workers() {
+    let (router, workers) = large_router();
+    workers.iter().for_each(ActorRef::drain);
+
+    // No worker is eligible, so the gather has no ask to wait for.
+    let mut gather = router.gather(|_: Reply<()>| ()).into_future();
+    assert!(poll!(&mut gather).is_pending());
+    let too_few = gather.await.unwrap_err();
+    assert_eq!(too_few.gathered.failures.len(), SUBSCRIBERS);
 }

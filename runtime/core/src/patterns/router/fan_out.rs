@@ -14,6 +14,14 @@ use crate::message::scope::{self, Probe};
 /// up to 61 times before it serves timers and sockets, so their tasks wait for that many slices.
 const POLLS_MAX: usize = 56;
 
+/// A pass over at most this many workers does not yield. It takes about a millisecond.
+const WHOLE_MAX: usize = 4096;
+
+/// Returns whether a pass over `total` workers yields after it has visited `visited` of them.
+pub(super) fn ends_slice(visited: usize, total: usize) -> bool {
+    total > WHOLE_MAX && visited.is_multiple_of(POLLS_MAX)
+}
+
 /// The futures `A` that have been started, each with a label `W`.
 pub(crate) struct FanOut<W, A> {
     /// `None` for a future that has completed.

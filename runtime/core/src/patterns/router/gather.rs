@@ -17,11 +17,11 @@ use super::{
     Router,
     balancer::{Routes, Tier},
     error::RoutedAskError,
-    fan_out::FanOut,
+    fan_out::{FanOut, ends_slice},
     send::ask_target,
     target::{AskTerms, Target},
 };
-use crate::message::reply::Reply;
+use crate::{actor::cell::poll_budget::YieldNow, message::reply::Reply};
 
 /// How many answers are enough.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -201,6 +201,9 @@ where
                 asked.push((target.name(), asking));
             } else {
                 gathered.failures.push((target.name(), R::ask_error(None)));
+            }
+            if ends_slice(asked.len() + gathered.failures.len(), targets.len()) {
+                YieldNow::default().await;
             }
         }
         collect(self.need, gathered, asked).await

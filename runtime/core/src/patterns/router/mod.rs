@@ -370,7 +370,8 @@ impl<M: Send + 'static> Router<M> {
 
     /// Sends a clone of `message` to every eligible worker, and returns how many accepted it. The
     /// router waits for all full workers concurrently, so none delays another. So it takes as long
-    /// as the slowest of them, or until that one stops; a timeout around it is safe.
+    /// as the slowest of them, or until that one stops; a timeout around it is safe. With more than
+    /// 4096 workers, the future yields to other tasks in between.
     ///
     /// Cancel safety: dropping the future skips the workers that are still full.
     pub async fn broadcast(&self, message: M) -> Broadcast

@@ -5,6 +5,7 @@ use std::{
     future::{Future, IntoFuture},
     marker::PhantomData,
     pin::Pin,
+    slice, thread,
     time::Duration,
 };
 
@@ -13,10 +14,14 @@ use tokio::time::Instant;
 use super::{
     Router,
     balancer::{Routes, Tier, note},
+    fan_out::ends_slice,
     gather::{Gathered, Need, TooFew, collect},
-    target::{AskTerms, InFlight, Outcome, Refusal, Target},
+    target::{AskTerms, InFlight, Outcome, Refusal, RefusalOf, Target},
 };
-use crate::message::{coop, envelope::MessageContext, reply::Reply};
+use crate::{
+    actor::cell::poll_budget::YieldNow,
+    message::{coop, envelope::MessageContext, reply::Reply},
+};
 
 /// The number of targets that the policy selects for one message before any target with capacity is
 /// accepted.
@@ -248,23 +253,55 @@ where
     let targets = router.targets();
     let mut counts = Broadcast::default();
     let mut full = Vec::new();
-    let tier = Tier::of(&targets);
-    for target in targets.iter() {
-        if tier.admits(target) {
-            match target.try_tell(message.clone()) {
-                Ok(()) => counts.told += 1,
-                Err(Refusal::Full(unsent)) => full.push(((), target.tell(unsent))),
-                Err(_) => counts.missed += 1,
-            }
-        } else {
-            counts.missed += 1;
+    let mut pass = Pass {
+        unvisited: targets.iter(),
+        tier: Tier::of(&targets),
+        message,
+    };
+    while let Some(target) = pass.unvisited.next() {
+        match pass.offer(target) {
+            Some(Ok(())) => counts.told += 1,
+            Some(Err(Refusal::Full(unsent))) => full.push(((), target.tell(unsent))),
+            Some(Err(_)) | None => counts.missed += 1,
+        }
+        if ends_slice(targets.len() - pass.unvisited.len(), targets.len()) {
+            YieldNow::default().await;
         }
     }
+
     let (Ok(gathered) | Err(TooFew { gathered, .. })) =
         collect(Need::All, Gathered::default(), full).await;
     counts.told += gathered.answers.len();
     counts.missed += gathered.failures.len();
     counts
+}
+
+/// The first pass of a broadcast. Dropping it completes the pass, so that a cancelled broadcast
+/// skips only the targets that are full.
+struct Pass<'a, T: Target<Message: Clone>> {
+    unvisited: slice::Iter<'a, T>,
+    tier: Tier,
+    message: T::Message,
+}
+
+impl<T: Target<Message: Clone>> Pass<'_, T> {
+    /// Tells a target without waiting. Returns `None` if it is not eligible.
+    fn offer(&self, target: &T) -> Option<Result<(), RefusalOf<T>>> {
+        let is_eligible = self.tier.admits(target);
+        is_eligible.then(|| target.try_tell(self.message.clone()))
+    }
+}
+
+impl<T: Target<Message: Clone>> Drop for Pass<'_, T> {
+    fn drop(&mut self) {
+        // A `clone` that has panicked could do so again, which would abort the process.
+        if thread::panicking() {
+            return;
+        }
+        for target in self.unvisited.clone() {
+            self.offer(target);
+        }
+    }
 }
 
 /// The result of a [`broadcast`](Router::broadcast).
@@ -356,7 +393,7 @@ mod tests {
         AskError, PeakEwma, Routing,
         patterns::router::{
             balancer::{Balancer, Targets},
-            target::{Measured, RefusalOf},
+            target::Measured,
         },
     };
 
