@@ -11,7 +11,9 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NoAnswer<E> {
-    /// Whether the request may have taken effect. If false, it certainly had no effect.
+    /// Whether the request may have taken effect. If false, each attempt was either not handled or
+    /// rejected as [`Permanent`](crate::retry::Class::Permanent). The receiver may have run code
+    /// before such a rejection, so it must check a request before it causes an effect.
     pub maybe_handled: bool,
     /// The error of the last attempt, or `None` if that attempt did not return or none was made.
     pub error: Option<E>,
