@@ -11,7 +11,7 @@
 //! The request reuses frames that are harmless to a node without relays. Such a node refuses the
 //! number 0 as outdated, or replies that it has no actor with that name.
 
-use std::net::SocketAddr;
+use std::{net::SocketAddr, ops::ControlFlow};
 
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -100,7 +100,7 @@ pub(super) async fn greet(
     handshake::dial(connection, &links.local(), node, call).await
 }
 
-/// Serves a tunnel until one of its ends closes it or is silent. A probe closes the connection
+/// Serves a tunnel until both ends have closed it, or one is silent. A probe closes the connection
 /// instead of naming a target.
 pub(crate) async fn serve(links: &Shared, mut near: Greeted) -> Result<(), LinkError> {
     let opening = async {
@@ -119,21 +119,35 @@ pub(crate) async fn serve(links: &Shared, mut near: Greeted) -> Result<(), LinkE
     };
     let far = timeout(links.config.connect_timeout, opening).await;
     let mut far = far.map_err(|_| LinkError::Silent)??;
-    tokio::select! {
-        ended = copy(links, &mut near.reader, &mut far.writer) => ended,
-        ended = copy(links, &mut far.reader, &mut near.writer) => ended,
-    }
+
+    // A closed socket answers input with a reset, which discards the bytes that it has not sent.
+    // The sockets therefore stay open until both directions have ended.
+    tokio::try_join!(
+        copy(links, &mut near.reader, &mut far.writer),
+        copy(links, &mut far.reader, &mut near.writer),
+    )?;
+    Ok(())
 }
 
+/// Copies one direction of a tunnel, and passes its end on. Fails only if an end is silent.
 async fn copy(links: &Shared, from: &mut Reader, to: &mut Writer) -> Result<(), LinkError> {
     let mut buffer = vec![0; BUFFER_BYTES];
+    let mut is_writable = true;
     loop {
         let step = timeout(links.config.silence_max, async {
-            let length = from.read(&mut buffer).await?;
-            to.write_all(&buffer[..length]).await?;
-            to.flush().await.map(|()| length)
+            let Ok(length @ 1..) = from.read(&mut buffer).await else {
+                // The direction ends whether or not the shutdown succeeds.
+                let _ = to.shutdown().await;
+                return ControlFlow::Break(());
+            };
+
+            // Unread input also causes a reset, so it is discarded after a failed write.
+            is_writable = is_writable
+                && to.write_all(&buffer[..length]).await.is_ok()
+                && to.flush().await.is_ok();
+            ControlFlow::Continue(())
         });
-        if step.await.map_err(|_| LinkError::Silent)?? == 0 {
+        if step.await.map_err(|_| LinkError::Silent)?.is_break() {
             return Ok(());
         }
     }
