@@ -25,8 +25,8 @@ pub struct LinkConfig {
     /// The size of a link's send queue in bytes, above which senders wait. One message can exceed
     /// it. The default is 1 MiB.
     pub queue_bytes_max: usize,
-    /// The maximum number of pending asks to one node. Further asks are rejected. The default is
-    /// 65,536.
+    /// The maximum number of pending asks to one node. Further asks are rejected. An ask that waits
+    /// for credit counts from the time when it is sent. The default is 65,536.
     pub asks_max: usize,
     /// The maximum number of channels on one link, in either direction, and of monitors that one
     /// other node may open here. The default is 1,000,000.

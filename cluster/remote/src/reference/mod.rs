@@ -676,25 +676,15 @@ where
             Ok(Some(ticket)) => {
                 let sending = RemoteTell {
                     target,
-                    stage: ManuallyDrop::new(Stage::waiting(message, ticket)),
+                    stage: ManuallyDrop::new(Stage::waiting(message, ticket.clone())),
                 };
-                match by(self.deadline, sending).await {
-                    Some(Ok(())) => {}
-                    Some(Err(RemoteTellError::NodeDown(_))) => {
-                        return Err(RemoteAskError::NodeDown);
-                    }
-                    Some(Err(RemoteTellError::ShutDown(_))) => {
-                        return Err(RemoteAskError::ShutDown);
-                    }
-                    Some(Err(RemoteTellError::TooLarge { bytes_max, .. })) => {
-                        return Err(RemoteAskError::TooLarge { bytes_max });
-                    }
-                    // Other actors have taken the last channels in the meantime.
-                    Some(Err(RemoteTellError::Full(_))) => return Err(AskError::Refused.into()),
-                    // The link was lost before the request left the wait queue, so it was not sent.
-                    Some(Err(_)) => return Err(RemoteAskError::NotConnected),
+                if by(self.deadline, sending).await.is_none() {
                     // The request was never sent.
-                    None => return Err(AskError::Expired.into()),
+                    return Err(AskError::Expired.into());
+                }
+                // The ticket has a more precise cause than the error of the tell.
+                if let Poll::Ready(Err(unsent)) = ticket.poll(Waker::noop()) {
+                    return Err(peer.ask_error(unsent));
                 }
             }
         }

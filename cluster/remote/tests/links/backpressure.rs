@@ -265,3 +265,27 @@ async fn asks_above_the_limit_are_rejected() {
     actor.stop();
     assert_eq!(soon(first).await, Err(AskError::NoReply.into()));
 }
+
+#[tokio::test]
+async fn asks_that_have_waited_for_credit_stay_within_the_limit() {
+    let world = World::default();
+    let mut spec = Spec::default();
+    spec.config.asks_max = 2;
+    let a = Node::start_with(&world, id("a", 1), spec).await;
+    let b = Node::start(&world, "b").await;
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    while r.try_tell(Msg::Note(0)).is_ok() {}
+
+    // All three are polled before the link opens, and therefore wait.
+    let third = async {
+        tokio::select! {
+            biased;
+            _ = r.ask(Msg::Hold) => panic!("it is held"),
+            _ = r.ask(Msg::Hold) => panic!("it is held"),
+            third = r.ask(Msg::Noted) => third.map(drop),
+        }
+    };
+    let too_many = RemoteAskError::TooManyAsks { asks_max: 2 };
+    assert_eq!(soon(third).await, Err(too_many));
+}

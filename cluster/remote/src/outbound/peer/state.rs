@@ -339,10 +339,15 @@ impl State {
         }
     }
 
-    fn check_size(&self, bytes: usize) -> Result<(), Unsent> {
+    /// Checks the limits for which a message does not wait: its size, and the pending asks.
+    fn check_limits(&self, outgoing: &Outgoing, config: &LinkConfig) -> Result<(), Unsent> {
         let bytes_max = self.message_bytes_max;
-        if bytes > bytes_max {
+        if outgoing.payload.len() > bytes_max {
             return Err(Unsent::TooLarge { bytes_max });
+        }
+        let asks = outgoing.replies().len();
+        if asks > 0 && self.asks.len() + asks > config.asks_max {
+            return Err(Unsent::TooManyAsks);
         }
         Ok(())
     }
@@ -363,16 +368,11 @@ impl State {
             return Err(Unsent::NodeDown);
         }
 
-        let bytes = outgoing.payload.len();
-        self.check_size(bytes)?;
-        let asks = outgoing.replies().len();
-        if asks > 0 && self.asks.len() + asks > config.asks_max {
-            return Err(Unsent::TooManyAsks);
-        }
+        self.check_limits(outgoing, config)?;
         if !self.can_open(slot, config) {
             return Err(Unsent::TooManyChannels);
         }
-        let has_room = self.has_room(bytes, config);
+        let has_room = self.has_room(outgoing.payload.len(), config);
         let channel = self.channel(slot);
         if has_room && channel.line.is_empty() && channel.can_take() {
             Ok(())
@@ -519,7 +519,7 @@ impl State {
     }
 
     /// Sends the first waiting message of a channel, if there is one and the channel has credit. A
-    /// message that is too large is returned instead.
+    /// message that exceeds a limit by now is returned instead.
     fn serve_one(
         &mut self,
         slot: ChannelId,
@@ -543,7 +543,7 @@ impl State {
         let Some(waiting) = self.channel(slot).line.pop_front() else {
             return false;
         };
-        let outcome = self.check_size(waiting.outgoing.payload.len());
+        let outcome = self.check_limits(&waiting.outgoing, config);
         match outcome {
             Ok(()) => self.send(slot, waiting.outgoing),
             Err(_) => aftermath.handed_back.push(waiting.outgoing),
