@@ -78,7 +78,7 @@ jobs:
             failures_under_load) apt-get install -y -qq --no-install-recommends wrk ;;
             serf) apt-get install -y -qq --no-install-recommends serf ;;
             miri) rustup toolchain install nightly --profile minimal --component miri,rust-src ;;
-            fuzz) rustup toolchain install nightly --profile minimal && cargo install --locked cargo-fuzz ;;
+            fuzz) cargo install --locked cargo-fuzz ;;
           esac
 
       - run: .ci/nightly "$CHECK"
