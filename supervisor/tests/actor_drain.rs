@@ -64,6 +64,20 @@ async fn drain_of_a_failed_child_outlasts_the_restart_of_its_group() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn drain_of_a_sibling_that_awaits_its_group_outlasts_the_restart() {
+    let log = Log::default();
+    let b = puppet("b", &log).restart(Restart::Transient);
+    let app = Supervisor::one_for_all("app").children([with_backoff("a", &log), b]);
+    let tree = start(app, &log).await;
+
+    queue(&tree, "a", [Order::Fail]);
+    sleep(SECOND).await;
+    actor(&tree, "b").drain();
+    sleep(100 * SECOND).await;
+    assert_eq!(log.take(), "-a -b +a +b -b");
+}
+
+#[tokio::test(start_paused = true)]
 async fn drain_takes_precedence_over_recycling() {
     let log = Log::default();
     let child = puppet("a", &log).restart(Restart::Transient);

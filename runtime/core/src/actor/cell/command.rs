@@ -139,6 +139,14 @@ impl Core {
         }
     }
 
+    /// Clears a supervisor's request to stop once the incarnation has exited. It would otherwise
+    /// cancel a drain that the program requests before the next start.
+    pub(super) fn complete_shutdown(&self) {
+        if self.commands() & (SHUTDOWN | RENEWED) == SHUTDOWN {
+            self.take_commands(SHUTDOWN | OUTLASTS);
+        }
+    }
+
     /// Returns whether the run loop is about to read `commands`, so that a command needs no
     /// wake-up.
     pub(crate) fn attends(&self) -> bool {

@@ -341,6 +341,7 @@ fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason
     let incarnation = core.incarnation();
     core.set_last_exit(incarnation, reason.clone());
     cx.cell.settle_stash(&reason);
+    core.complete_shutdown();
     Outcome::Ended(Life::Exited {
         incarnation,
         reason,
