@@ -510,7 +510,8 @@ async fn refused_retry_after_a_timeout_does_not_invite_another_one() {
         assert_eq!(no_answer.error, Some(AskError::Refused));
         assert_eq!(respond(no_answer.clone().into()).await, expected);
         // The chain of an `Arc` skips the error that it contains.
-        assert_eq!(respond(Arc::new(no_answer).into()).await, expected);
+        let shared: Arc<dyn std::error::Error + Send + Sync> = Arc::new(no_answer);
+        assert_eq!(respond(shared.into()).await, expected);
 
         let retry = RetryConfig::default().attempts_max(attempts);
         let retry = retry.build().unwrap();

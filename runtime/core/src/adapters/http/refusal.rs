@@ -1,11 +1,12 @@
 //! Maps failed requests to HTTP and gRPC error responses.
 
-use std::{error::Error, fmt};
+use std::{error::Error, fmt, sync::Arc};
 
 use ::http::{
     HeaderValue, Response, StatusCode,
     header::{CONTENT_TYPE, RETRY_AFTER},
 };
+use treewarden_resilience::{dependency::NoAnswer, retry::RetryError};
 
 use crate::{AskError, PushError, RouteError, RoutedAskError, TellError};
 
@@ -128,14 +129,25 @@ impl Refusal {
     }
 }
 
-/// Returns whether `error` describes a call that may have had an effect: a `NoAnswer` in doubt, or
-/// a `RetryError` after several attempts.
-///
-/// Only the text shows that. Both types are generic and belong to a crate that this one does not
-/// depend on, and a wrapper such as an `Arc` or `anyhow::Error` removes them from the chain.
-fn is_in_doubt(error: &dyn Error) -> bool {
-    let text = error.to_string();
-    text.contains("may have been handled") || text.contains(" attempts, because ")
+/// Returns whether `error` is that of a retried ask of which an earlier attempt may have been handled.
+fn is_in_doubt(error: &(dyn Error + 'static)) -> bool {
+    // The chain of an `Arc` skips the error that it contains.
+    if let Some(shared) = error.downcast_ref::<Arc<dyn Error + Send + Sync>>() {
+        return is_in_doubt(&**shared);
+    }
+
+    // A downcast needs the exact type.
+    call_is_in_doubt::<AskError>(error)
+        || call_is_in_doubt::<RoutedAskError>(error)
+        || call_is_in_doubt::<Arc<dyn Error + Send + Sync>>(error)
+}
+
+fn call_is_in_doubt<E: Error + 'static>(error: &(dyn Error + 'static)) -> bool {
+    if let Some(no_answer) = error.downcast_ref::<NoAnswer<E>>() {
+        return no_answer.maybe_handled;
+    }
+    let gave_up = error.downcast_ref::<RetryError<E>>();
+    gave_up.is_some_and(|gave_up| gave_up.attempts > 1)
 }
 
 impl From<AskError> for Refusal {
