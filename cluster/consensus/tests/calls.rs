@@ -1,11 +1,14 @@
 //! Leases and the map, from each node.
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use treewarden_base::lease::LeaseError;
 use treewarden_cluster::transport::Gate;
-use treewarden_consensus::{ConsensusError, Unserved};
+use treewarden_consensus::{Consensus, ConsensusConfig, ConsensusError, Unserved};
+use treewarden_runtime::Failure;
+use treewarden_supervisor::{Child, Shutdown, Supervisor};
+use treewarden_test_node as test_node;
 use treewarden_test_support::{soon, temp_dir, until_some};
 
 use crate::lab::{ABC, Options, Part, start};
@@ -231,4 +234,38 @@ async fn only_a_waiting_candidate_on_a_voter_has_its_refusal_delayed() {
     assert!(woken == refused || woken.is_ok(), "{woken:?}");
     assert!(soon(second.acquire("job", "b", DAY)).await.unwrap() > token);
     assert_eq!(soon(first.acquire("job", "a", DAY)).await, refused);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn voter_serves_other_nodes_until_a_system_shutdown_reaches_it() {
+    let scratch = temp_dir();
+    let client = Part::start("d", &["a"], &scratch.path().join("d"), &[]).await;
+    let config = test_node::config("a").seeds([client.node.local_addr()]);
+    let node = Arc::new(test_node::start_with("a", config).await);
+    let config = ConsensusConfig::new(["a"], scratch.path().join("a"));
+    let voter = Consensus::new(node.clone(), config).unwrap();
+
+    let (report, mut reports) = tokio::sync::mpsc::unbounded_channel();
+    let remote = client.consensus.clone();
+    let stops_first = Child::task("stops-first", move |cx| {
+        let report = report.clone();
+        let remote = remote.clone();
+        async move {
+            cx.ready();
+            cx.cancelled().await;
+            report.send(remote.put("k", "last").await).unwrap();
+            Ok::<_, Failure>(())
+        }
+    });
+    let tree = Supervisor::one_for_one("app")
+        .child(voter.child())
+        .child(stops_first.shutdown(Shutdown::Infinity));
+    let _tree = tree.start(node.system()).await.unwrap();
+    until_some("the voter serves the client", async || {
+        client.consensus.put("k", "first").await.ok()
+    })
+    .await;
+
+    soon(node.system().shutdown()).await;
+    reports.try_recv().unwrap().unwrap();
 }

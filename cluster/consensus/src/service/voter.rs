@@ -86,6 +86,7 @@ pub(crate) async fn run(stop: Stop, consensus: Consensus) -> Result<(), Failure>
         // failure.
         let actor =
             treewarden_cluster::internal::spawn(stop.cx.system(), "consensus/absent", Absent);
+        actor.leave_stop_to_owner();
         let _absent = Registration {
             is_exposed: consensus.inner.node.expose(TARGET, &actor).is_ok(),
             actor,
@@ -108,6 +109,7 @@ async fn vote(stop: &Stop, consensus: &Consensus, voter: Arc<Voter>) -> Option<F
         client: Arc::default(),
     };
     let actor = treewarden_cluster::internal::spawn(stop.cx.system(), "consensus/ingress", ingress);
+    actor.leave_stop_to_owner();
     let exposed = voter.node.expose(TARGET, &actor);
     let registration = Registration {
         actor,
