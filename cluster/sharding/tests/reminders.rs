@@ -12,7 +12,7 @@ use treewarden_persistence::actor::{CodecError, Stored};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_runtime::{AskError, Failure, System};
 use treewarden_sharding::{Sharding, Stores};
-use treewarden_supervisor::Supervisor;
+use treewarden_supervisor::{Child, Shutdown, Supervisor};
 use treewarden_test_node as test_node;
 
 use crate::lab::{Lab, soon, until};
@@ -132,4 +132,39 @@ async fn reminders_and_remembered_entities_survive_a_cluster_restart() {
     until(async || (seen.keys("reminded").len() >= 19).then_some(())).await;
     assert_eq!(seen.keys("reminded"), (1..20).collect::<Vec<_>>());
     soon(tree.shutdown()).await;
+}
+
+#[tokio::test]
+async fn reminder_can_be_set_until_a_system_shutdown_reaches_sharding() {
+    const LATER: Duration = Duration::from_secs(600);
+    let lab = Lab::calm();
+    let node = Arc::new(test_node::start_with("a", test_node::config("a")).await);
+    let sharding = Sharding::new(node.clone(), lab.config(&Arc::default())).unwrap();
+    let disks: Vec<_> = (0..256).map(SimulatedDisk::seeded).collect();
+    let stores = Stores::new(move |range| disks[usize::from(range)].storage());
+    let kind = Kind::new("trials", |_| Trial::default());
+    let trials = sharding.kind_with_stores(kind, &stores).unwrap();
+    let reminders = sharding.reminders::<_, _, Over>(&trials, &stores);
+
+    let (report, mut reports) = tokio::sync::mpsc::unbounded_channel();
+    let used = reminders.clone();
+    let stops_first = Child::task("stops-first", move |cx| {
+        let report = report.clone();
+        let reminders = used.clone();
+        async move {
+            cx.ready();
+            cx.cancelled().await;
+            let set = reminders.set(&1, "last", LATER, Over).await;
+            report.send(set.map_err(|error| error.to_string())).unwrap();
+            Ok::<_, Failure>(())
+        }
+    });
+    let tree = Supervisor::one_for_one("app")
+        .child(sharding.child())
+        .child(stops_first.shutdown(Shutdown::Infinity));
+    let _tree = tree.start(node.system()).await.unwrap();
+    until(async || reminders.set(&1, "first", LATER, Over).await.ok()).await;
+
+    soon(node.system().shutdown()).await;
+    reports.try_recv().unwrap().unwrap();
 }

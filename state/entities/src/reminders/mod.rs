@@ -209,6 +209,7 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
         let scheduler = system.spawn_named(&*path, scheduler);
         let scheduler = scheduler.expect("the number makes the name unique");
         system.registry().unregister(&path);
+        scheduler.leave_stop_to_owner();
         let running = KillOnDrop(scheduler, outcomes);
         reminders.scheduler.get_or_init(|| running.0.clone());
         (reminders, async move {
