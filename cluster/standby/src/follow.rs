@@ -20,12 +20,17 @@ const PAUSE: Duration = Duration::from_millis(200);
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
 pub(crate) async fn run(cx: TaskContext, replica: Replica) -> Result<(), Failure> {
-    let _answering = replica.answer()?;
+    let responder = replica.answer()?;
     cx.ready();
     tokio::select! {
-        failed = follow(&replica) => failed,
-        () = cx.cancelled() => Ok(()),
+        failed = follow(&replica) => return failed,
+        () = cx.cancelled() => {}
     }
+
+    // The responder exits first, because a greeting would open the files again.
+    responder.stop().await;
+    replica.state().await.close_copy().await;
+    Ok(())
 }
 
 /// Returns only if the local files fail.
@@ -122,7 +127,7 @@ async fn copy_from(
                 let mut state = replica.state().await;
                 // Otherwise this node has taken over in the meantime.
                 if matches!(*state, State::Copies(_)) && epoch == replica.epoch() {
-                    *state = State::Idle;
+                    state.close_copy().await;
                     // This renames the diverged directory. With the state `Idle`, the next round
                     // returns, and the caller starts the replication from scratch.
                     put_aside(replica, position).await?;
@@ -153,10 +158,19 @@ pub(crate) async fn take(
         (copy, taken)
     };
     let (copy, taken) = tokio::task::spawn_blocking(write).await?;
-    if !matches!(taken, Err(StandbyError::Storage(_))) {
+    if matches!(taken, Err(StandbyError::Storage(_))) {
+        close(copy).await;
+    } else {
         *state = State::Copies(copy);
     }
     Ok(taken)
+}
+
+/// Drops a replica on a blocking thread, because that syncs, closes and unlocks its files.
+pub(crate) async fn close(copy: impl Into<Box<StoreReplica>>) {
+    let copy = copy.into();
+    // A runtime that is shutting down drops the replica without running the closure.
+    let _ = tokio::task::spawn_blocking(move || drop(copy)).await;
 }
 
 /// Renames the directory of a node that has events which a later primary lacks. The files are kept

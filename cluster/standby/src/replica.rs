@@ -218,11 +218,20 @@ impl Replica {
         let actor = treewarden_cluster::internal::spawn(system, "standby/responder", responder);
         let groups = self.inner.node.groups();
         groups.join(&self.group(), &actor)?;
+        actor.leave_stop_to_owner();
         Ok(ResponderGuard(actor))
     }
 }
 
 impl State {
+    /// Closes the files of a standby.
+    pub(crate) async fn close_copy(&mut self) {
+        match std::mem::replace(self, Self::Idle) {
+            Self::Copies(copy) => follow::close(copy).await,
+            other => *self = other,
+        }
+    }
+
     pub(crate) fn position(&self) -> u64 {
         self.end().unwrap_or_default().position
     }
@@ -243,6 +252,14 @@ impl State {
 /// Stops the responder when the follower stops.
 pub(crate) struct ResponderGuard(ActorRef<Message>);
 
+impl ResponderGuard {
+    /// Stops the responder, and waits until it has exited.
+    pub(crate) async fn stop(self) {
+        self.0.stop();
+        self.0.closed().await;
+    }
+}
+
 impl Drop for ResponderGuard {
     fn drop(&mut self) {
         self.0.stop();
@@ -255,16 +272,9 @@ struct Responder(Replica);
 impl Drop for Responder {
     /// Closes the files of a standby, so that a stopped follower does not keep them locked.
     fn drop(&mut self) {
-        let close = |mut state: MutexGuard<'_, State>| {
-            if matches!(*state, State::Copies(_)) {
-                *state = State::Idle;
-            }
-        };
-        if let Ok(state) = self.0.inner.state.try_lock() {
-            close(state);
-        } else if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             let replica = self.0.clone();
-            runtime.spawn(async move { close(replica.state().await) });
+            runtime.spawn(async move { replica.state().await.close_copy().await });
         }
     }
 }
@@ -298,16 +308,24 @@ impl Actor for Responder {
             Message::Next { epoch, ask, reply } => {
                 let mut state = self.0.state().await;
                 self.0.observe_epoch(&state, epoch);
-                match &mut *state {
-                    State::Idle => reply.send(Err("the files of the replica are not open".into())),
-                    // A node that takes over also fetches entries from standbys. They reply at
-                    // once, whereas the primary waits for new entries.
-                    State::Copies(copy) => {
-                        let answer = copy.answer(&ask).map_err(|error| error.to_string());
-                        reply.send(answer.map(|answer| SharedBytes(answer.into())));
-                    }
-                    State::Writes { source, .. } => next(source.clone(), ask, reply),
+                if let State::Writes { source, .. } = &*state {
+                    next(source.clone(), ask, reply);
+                    return Ok(());
                 }
+
+                // A node that takes over also fetches entries from standbys. They reply at once,
+                // whereas the primary waits for new entries.
+                let State::Copies(mut copy) = std::mem::replace(&mut *state, State::Idle) else {
+                    reply.send(Err("the files of the replica are not open".into()));
+                    return Ok(());
+                };
+                let read = move || {
+                    let answer = copy.answer(&ask).map_err(|error| error.to_string());
+                    (copy, answer)
+                };
+                let (copy, answer) = tokio::task::spawn_blocking(read).await?;
+                *state = State::Copies(copy);
+                reply.send(answer.map(|answer| SharedBytes(answer.into())));
             }
         }
         Ok(())

@@ -15,7 +15,7 @@ use treewarden_placement::singleton::TreeGuard;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Supervisor, TaskContext};
 
-use crate::follow::put_aside;
+use crate::follow::{close, put_aside};
 use crate::message::{LogEnd, Message};
 use crate::replica::{Replica, State};
 
@@ -190,7 +190,7 @@ impl Replica {
                 }
             }
         };
-        close(copy).await?;
+        close(copy).await;
         Ok(is_complete)
     }
 
@@ -258,7 +258,10 @@ impl Replica {
     ) -> Result<StoreReplica, TakeOverError> {
         let greeted = match self.greet_others(epoch).await {
             Ok(greeted) => greeted,
-            Err(error) => return close(copy).await.and(Err(error)),
+            Err(error) => {
+                close(copy).await;
+                return Err(error);
+            }
         };
 
         // The latest log that could not be fetched. Another replica may have the same entries.
@@ -279,7 +282,7 @@ impl Replica {
                     // The local replica may be in the middle of files that only the lost primary
                     // had. After reopening, it continues from its last complete entry.
                     Piece::Nothing if !was_opened_again => {
-                        close(copy).await?;
+                        close(copy).await;
                         copy = self.open_copy().await?;
                         was_opened_again = true;
                     }
@@ -287,7 +290,7 @@ impl Replica {
                         // The local files stay until the fetch is complete, because they are the
                         // best remaining data if the other replica is lost now.
                         if self.fetch_beside(&other, end, epoch).await? {
-                            close(copy).await?;
+                            close(copy).await;
                             copy = self.replace_files(from).await?;
                         } else {
                             ahead = end;
@@ -318,7 +321,7 @@ impl Replica {
 
         match LogEnd::of(&copy) {
             own if own < ahead => {
-                close(copy).await?;
+                close(copy).await;
                 Err(TakeOverError::Behind {
                     position: own.position,
                     ahead: ahead.position,
@@ -336,15 +339,6 @@ async fn blocking<T: Send + 'static>(
     let done = tokio::task::spawn_blocking(work).await;
     done.expect("it does not panic")
         .map_err(TakeOverError::Copy)
-}
-
-/// Drops a replica on a blocking thread, because that closes and unlocks its files.
-async fn close(copy: StoreReplica) -> Result<(), TakeOverError> {
-    blocking(move || {
-        drop(copy);
-        Ok(())
-    })
-    .await
 }
 
 /// The result of requesting the next part of another replica's log.
@@ -406,7 +400,15 @@ pub(crate) async fn serve(
     let mut tree = TreeGuard::new(make(&store, term).launch(cx.system())?);
     cx.ready();
     let ended = tokio::select! {
-        reason = tree.ended() => Err(Failure::msg(format!("the tree of the store has stopped: {reason}"))),
+        reason = tree.ended() => {
+            // A shutdown of the system stops the tree ahead of this child, which is no failure.
+            if cx.system().is_closed() {
+                cx.cancelled().await;
+                Ok(())
+            } else {
+                Err(Failure::msg(format!("the tree of the store has stopped: {reason}")))
+            }
+        }
         () = cx.cancelled() => Ok(()),
     };
     tree.close().await;

@@ -3,7 +3,7 @@
 
 use std::io::{Seek, Write};
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use treewarden_base::lease::Token;
@@ -15,7 +15,7 @@ use treewarden_persistence::storage::Files;
 use treewarden_persistence::{AppendError, Expected, NewEvent, OpenError, Store, StoreOptions};
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 use treewarden_standby::{Replica, Role, TakeOverError};
-use treewarden_supervisor::{Child, Supervisor, Tree};
+use treewarden_supervisor::{Child, Shutdown, Supervisor, Tree};
 use treewarden_test_node as test_node;
 use treewarden_test_support::lease_server::Server;
 use treewarden_test_support::{DEADLINE, TempDir, soon, temp_dir, until_async, until_some};
@@ -120,17 +120,19 @@ impl Actor for Ledger {
     }
 }
 
+fn ledger_service(store: &Store) -> Supervisor {
+    let store = store.clone();
+    let ledger = Child::actor("actor", move |_| {
+        let store = store.clone();
+        async move { Ok(Ledger(store)) }
+    });
+    Supervisor::one_for_one("ledger-service").child(ledger)
+}
+
 async fn service(node: &Arc<Node>, directory: &Path, config: impl Into<SingletonOptions>) -> Tree {
     let options = StoreOptions::new().standby(Duration::from_millis(500));
     let replica = Replica::with(node.clone(), "ledger", directory, options);
-    let child = replica.child(config, |store, _| {
-        let store = store.clone();
-        let ledger = Child::actor("actor", move |_| {
-            let store = store.clone();
-            async move { Ok(Ledger(store)) }
-        });
-        Supervisor::one_for_one("ledger-service").child(ledger)
-    });
+    let child = replica.child(config, |store, _| ledger_service(store));
     let app = Supervisor::one_for_one("app").child(child);
     app.start(node.system()).await.unwrap()
 }
@@ -419,4 +421,102 @@ async fn killed_follower_unlocks_its_directory() {
     tree.kill();
     until_async("the directory is unlocked", async || can_open()).await;
     assert_eq!(replica.status().await.role, Role::Idle);
+}
+
+/// Returns a child that runs `work` when it is asked to stop.
+fn at_stop<F>(work: impl Fn() -> F + Clone + Send + Sync + 'static) -> Child
+where
+    F: Future<Output = ()> + Send + 'static,
+{
+    let child = Child::task("at-stop", move |cx| {
+        let work = work.clone();
+        async move {
+            cx.ready();
+            cx.cancelled().await;
+            work().await;
+            Ok::<_, Failure>(())
+        }
+    });
+    child.shutdown(Shutdown::Infinity)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn replica_serves_others_until_a_system_shutdown_reaches_it() {
+    let directory = temp_dir();
+    let ([a, b, _c], [first, second, _]) = three(&directory).await;
+    let store = first.open(1).await.unwrap();
+    append(&store, 0).await;
+    store.close().await.unwrap();
+    drop(store);
+
+    let (report, mut reports) = tokio::sync::mpsc::unbounded_channel();
+    let take_over = at_stop(move || {
+        let report = report.clone();
+        let second = second.clone();
+        async move {
+            let store = second.open(2).await.unwrap();
+            report.send(numbers(&store).await).unwrap();
+        }
+    });
+    let tree = Supervisor::one_for_one("app")
+        .child(first.follower())
+        .child(take_over);
+    let _tree = tree.start(a.system()).await.unwrap();
+    knows(&b, 1).await;
+
+    soon(a.system().shutdown()).await;
+    assert_eq!(reports.try_recv().unwrap(), [0]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn system_shutdown_does_not_restart_the_primary() {
+    let directory = temp_dir();
+    let a = node("a", &[]).await;
+    let system = a.system().clone();
+
+    // The shutdown reaches such a helper after the store's tree, and before the replica.
+    let helpers = Arc::new(Mutex::new(Vec::new()));
+    let launched = helpers.clone();
+    let make = move |store: &Store, _| {
+        let slow = at_stop(|| tokio::time::sleep(Duration::from_secs(2)));
+        let helper = Supervisor::one_for_one("helper").child(slow);
+        launched.lock().unwrap().push(helper.launch(&system));
+        ledger_service(store)
+    };
+    let replica = Replica::new(a.clone(), "orders", directory.path());
+    let child = replica.child(SingletonConfig::new(Duration::from_secs(1)), make);
+    let app = Supervisor::one_for_one("app").child(child);
+    let _tree = app.start(a.system()).await.unwrap();
+    ask(&a, Msg::All).await;
+
+    soon(a.system().shutdown()).await;
+    assert_eq!(helpers.lock().unwrap().len(), 1);
+}
+
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn standby_does_not_read_its_log_on_the_async_thread() {
+    const BYTES: usize = 1 << 20;
+    // The count does not include sockets. A kernel without I/O accounting lacks the file.
+    let read_by_this_thread = || {
+        let counts = std::fs::read_to_string("/proc/thread-self/io").ok()?;
+        counts.split_whitespace().nth(1)?.parse::<usize>().ok()
+    };
+    let directory = temp_dir();
+    let (nodes, [first, second, _]) = three(&directory).await;
+    let store = first.open(1).await.unwrap();
+    let payload = vec![7; BYTES];
+    let events = [NewEvent::new("number", 1, &payload)];
+    let journal = store.journal("numbers");
+    journal.append(Expected::Any, &events).await.unwrap();
+    store.close().await.unwrap();
+    drop((journal, store));
+    let _following = follow_as_copy(&first).await;
+    knows(&nodes[1], 1).await;
+
+    let before = read_by_this_thread().unwrap_or(0);
+    let taken_over = second.open(2).await.unwrap();
+    let read = read_by_this_thread().unwrap_or(0) - before;
+    assert!(read < BYTES / 2, "{read} bytes");
+    assert_eq!(numbers(&taken_over).await, [7]);
 }
