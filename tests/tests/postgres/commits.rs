@@ -338,6 +338,46 @@ async fn prepared_commit_whose_connection_breaks_is_written_once() {
 }
 
 #[tokio::test]
+async fn full_disk_in_the_retry_of_a_commit_leaves_its_outcome_unknown() {
+    let Some(server) = Server::shared() else {
+        return;
+    };
+    for (schema, has_rows, table, column) in [
+        ("doubt_in_rows", true, "store_entry", "payload"),
+        ("doubt_in_log", false, "chunk", "bytes"),
+    ] {
+        let proxy = Proxy::to(server.port);
+        let process = Process::new(server.trusted_url_at(proxy.port), schema);
+        let store = open(process.storage(has_rows)).await;
+        let journal = store.journal("a");
+        journal.load().await.unwrap();
+        write(&store, b"first").await.unwrap();
+
+        // The disk is full for each attempt that follows the successful one.
+        server.sql(&format!(
+            "CREATE FUNCTION {schema}.no_room() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+                 PERFORM pg_advisory_xact_lock(hashtext('{schema}'));
+                 IF EXISTS (SELECT FROM {schema}.{table} WHERE position('in doubt' IN {column}) > 0) THEN
+                     RAISE 'no space' USING ERRCODE = 'disk_full';
+                 END IF;
+                 RETURN NULL;
+             END $$;
+             CREATE TRIGGER no_room BEFORE INSERT ON {schema}.{table} EXECUTE FUNCTION {schema}.no_room()"
+        ));
+        proxy.cut(Cut::After);
+        let error = soon(write(&store, b"in doubt")).await.unwrap_err();
+
+        server.sql(&format!("DROP TRIGGER no_room ON {schema}.{table}"));
+        let reopened = open(process.storage(has_rows)).await;
+        assert_eq!(payloads(&reopened.journal("a")).len(), 2, "{schema}");
+        assert!(
+            matches!(error, AppendError::Unknown(_)),
+            "{schema}: {error}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn commits_continue_if_the_session_loses_its_statements() {
     let Some(server) = Server::shared() else {
         return;

@@ -9,6 +9,7 @@ use futures_util::TryFutureExt;
 use futures_util::future::BoxFuture;
 use tokio::time::{Instant, sleep};
 use tokio_postgres::Row;
+use tokio_postgres::error::SqlState;
 use treewarden_base::task;
 use treewarden_postgres::pool::SLOW;
 
@@ -177,6 +178,12 @@ impl Link {
                 outdated += 1;
                 self.layout.forget().await;
                 continue;
+            }
+            // A full disk tells the caller that nothing was written, but it has rejected only this
+            // attempt.
+            if is_again && failure.is(&SqlState::DISK_FULL) {
+                let text = format!("{}; an earlier attempt may have succeeded", failure.text());
+                return Err(Failure::found(Failed, text));
             }
             // Until the server has been reached, a wrong address is more likely than an outage.
             if !failure.may_pass() || !self.has_answered.load(Relaxed) {
