@@ -7,7 +7,7 @@
 //!
 //! No position in the table is kept, so the order in which transactions commit has no effect.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -38,6 +38,9 @@ const BATCH_BYTES: usize = 2 << 20;
 const PENDING_MAX: usize = 1024;
 /// A receiver with this many of them no longer holds back the others of its lane.
 const PENDING_EACH: usize = 64;
+/// Once the backlog has refused this many receivers, a transfer skips their whole entity types. The
+/// backlog then refuses a command, and a search behind each of its receivers would take too long.
+const REFUSED_MAX: usize = 64;
 const ERROR_BYTES_MAX: usize = 1024;
 const SENT_US: &str = "(extract(epoch FROM sent_at) * 1000000)::bigint";
 
@@ -114,6 +117,16 @@ struct Transfer<'a> {
     skipped: Vec<String>,
 }
 
+/// The messages that selected rows have become.
+struct Batch {
+    /// It names the rows of the messages.
+    receipt: Receipt,
+    messages: Vec<Vec<u8>>,
+    has_dead_letters: bool,
+    /// The receivers that the backlog has refused, as `type/key` with the key text of their rows.
+    refused: BTreeSet<String>,
+}
+
 impl Transfer<'_> {
     /// Moves one batch, or only catches up with earlier receipts. The lock on the lane's row makes
     /// the transfers of a lane take turns.
@@ -144,22 +157,23 @@ impl Transfer<'_> {
             return Ok(Transferred::Batch);
         }
 
-        let rows = self.select(transaction).await?;
-
-        // The rows of skipped receivers may remain, so the lane then counts as full instead of
-        // empty.
-        if rows.is_empty() && self.skipped.is_empty() {
-            return Ok(Transferred::Nothing);
-        } else if rows.is_empty() {
-            return Ok(Transferred::Full);
-        }
+        let Some(batch) = self.next_batch(transaction).await? else {
+            // The rows of skipped receivers may remain, so the lane then counts as full instead of
+            // empty.
+            return Ok(if self.skipped.is_empty() {
+                Transferred::Nothing
+            } else {
+                Transferred::Full
+            });
+        };
 
         // The messages commit first, so a crash leaves a receipt instead of losing them. If all
         // rows have become dead letters, there is nothing to commit, and no receipt.
-        let (receipt, messages) = self.convert(transaction, &rows).await?;
-        if !messages.is_empty() {
-            self.commit(confirmed, &receipt, &messages).await?;
-            self.delete(transaction, confirmed + 1, &receipt).await?;
+        if !batch.messages.is_empty() {
+            self.commit(confirmed, &batch.receipt, &batch.messages)
+                .await?;
+            self.delete(transaction, confirmed + 1, &batch.receipt)
+                .await?;
             let retention = self.shared.idempotency_retention;
             if confirmed.is_multiple_of(EXPIRE_EVERY)
                 && let Err(error) = receipts::expire(&self.receipts, confirmed, retention).await
@@ -212,14 +226,49 @@ impl Transfer<'_> {
         self.delete(transaction, last, &all).await
     }
 
-    /// Returns the next rows of the lane that are due, except those of skipped receivers.
+    /// Returns the next batch that takes rows from the table, or `None` if no row is due. It searches
+    /// behind the rows that the backlog refuses, and fails if it finds no others.
+    async fn next_batch(&self, transaction: &Transaction<'_>) -> Result<Option<Batch>, Failure> {
+        let mut skipped = self.skipped.clone();
+        let mut refused = 0;
+        loop {
+            let rows = self.select(transaction, &skipped).await?;
+            if rows.is_empty() && refused == 0 {
+                return Ok(None);
+            } else if rows.is_empty() {
+                return Err(Failure::msg("too many messages wait; see backlog_max"));
+            }
+
+            let batch = self.convert(transaction, &rows).await?;
+            if !batch.messages.is_empty() || batch.has_dead_letters {
+                return Ok(Some(batch));
+            }
+
+            // The backlog has refused all these rows.
+            refused += batch.refused.len();
+            if refused < REFUSED_MAX {
+                skipped.extend(batch.refused);
+            } else {
+                let types = rows.iter().map(|row| row.try_get::<_, String>(2));
+                skipped.extend(types.collect::<Result<BTreeSet<_>, _>>()?);
+            }
+        }
+    }
+
+    /// Returns the next rows of the lane that are due, except those of the receivers and the entity
+    /// types in `skipped`.
     ///
     /// The limit of bytes counts only the rows before each one, so the first row is always
     /// returned.
-    async fn select(&self, transaction: &Transaction<'_>) -> Result<Vec<Row>, Failure> {
+    async fn select(
+        &self,
+        transaction: &Transaction<'_>,
+        skipped: &[String],
+    ) -> Result<Vec<Row>, Failure> {
         let schema = &self.inbox.schema;
         let of_lane = format!(
-            "FROM {schema}.inbox WHERE lane = $1 AND entity_type || '/' || key <> ALL ($2)"
+            "FROM {schema}.inbox WHERE lane = $1
+            AND entity_type <> ALL ($2) AND entity_type || '/' || key <> ALL ($2)"
         );
 
         // A delayed row takes its place as if it was sent when it became due. The other rows keep
@@ -245,57 +294,62 @@ impl Transfer<'_> {
         transaction.batch_execute(plan).await?;
         let values = [
             (&self.lane as _, Type::INT2),
-            (&self.skipped as _, Type::TEXT_ARRAY),
+            (&skipped as _, Type::TEXT_ARRAY),
         ];
         Ok(transaction.query_typed(&select, &values).await?)
     }
 
     /// Returns the records for the queue, and moves invalid rows to the dead letters.
     ///
-    /// The receipt names the rows of those records. A full backlog ends the batch early, and is an
-    /// error only if it admits no message at all.
-    async fn convert(
-        &self,
-        transaction: &Transaction<'_>,
-        rows: &[Row],
-    ) -> Result<(Receipt, Vec<Vec<u8>>), Failure> {
+    /// A row that the backlog refuses stays in the table. So do the later rows of its receiver, which
+    /// keeps their order.
+    async fn convert(&self, transaction: &Transaction<'_>, rows: &[Row]) -> Result<Batch, Failure> {
         let backlog = &self.shared.get::<Messaging>().backlog;
         let mut receipt = Receipt {
             at_ms: now_ms(),
             ..Receipt::default()
         };
         let mut messages = Vec::new();
-        let mut is_logged = false;
+        let mut bytes = 0;
+        let mut has_dead_letters = false;
+        let mut refused = BTreeSet::new();
 
         for row in rows {
+            let address = format!(
+                "{}/{}",
+                row.try_get::<_, &str>(2)?,
+                row.try_get::<_, &str>(3)?
+            );
+            if refused.contains(&address) {
+                continue;
+            }
+
             let id: i64 = row.try_get(0)?;
             let sent_us: i64 = row.try_get(1)?;
             let (receiver, command) = match self.decode(transaction, row).await? {
                 Ok(converted) => converted,
                 Err(error) => {
-                    self.bury(transaction, id, error.to_string(), !is_logged)
+                    self.bury(transaction, id, error.to_string(), !has_dead_letters)
                         .await?;
-                    is_logged = true;
+                    has_dead_letters = true;
                     continue;
                 }
             };
 
-            // The rest of the batch stays in the table, which keeps its order.
-            let flow = flow(&receiver, &command);
-
             // A row does not come from the handler of a message, so it relays no flow, and any full
             // account of the backlog refuses it.
+            let flow = flow(&receiver, &command);
             let sending = Sending {
                 sender: SENDER,
                 receiver: &receiver,
                 flow,
                 relays: None,
             };
-            match backlog.admit(sending, Instant::now().into_std()) {
-                Ok(()) => {}
-                Err(_) if !messages.is_empty() => break,
-                Err(_) => return Err(Failure::msg("too many messages wait; see backlog_max")),
+            if backlog.admit(sending, Instant::now().into_std()).is_err() {
+                refused.insert(address);
+                continue;
             }
+            bytes += command.len();
 
             // A row that is transferred again after a restore asks for the same effects.
             let cause = u128::from(sent_us.cast_unsigned()) << 64 | u128::from(id.cast_unsigned());
@@ -309,8 +363,18 @@ impl Transfer<'_> {
             messages.push(message.queued_with(key, &receiver, receipt.at_ms));
             receipt.ids.push(id);
             receipt.sent_us.push(sent_us);
+
+            // A command can be much larger than its arguments, and a commit has a limit.
+            if bytes >= BATCH_BYTES {
+                break;
+            }
         }
-        Ok((receipt, messages))
+        Ok(Batch {
+            receipt,
+            messages,
+            has_dead_letters,
+            refused,
+        })
     }
 
     /// Returns the receiver and the command of a row, or why it is invalid in every release.

@@ -214,10 +214,7 @@ async fn stuck_receiver_stays_in_the_table_and_others_pass() {
         return;
     };
     let app = start(&server).await;
-    let neighbor = server.sql(
-        "SELECT min(n) FROM generate_series(2, 999) AS n
-        WHERE hashtext(n::text) & 15 = hashtext('1') & 15",
-    );
+    let neighbor = server.sql(&neighbors(1));
     server.sql(&format!(
         "SELECT treewarden.send('lists', '1', 'fail'); {} {}",
         push("1", 0..3000),
@@ -225,6 +222,109 @@ async fn stuck_receiver_stays_in_the_table_and_others_pass() {
     ));
     expect(app.node(0), neighbor.parse().unwrap(), 0..3).await;
     until_sql(&server, PENDING, &(3001 - 1024).to_string()).await;
+}
+
+/// Each of its commands is much larger than its arguments in SQL.
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "album", version = 1)]
+struct Album(usize);
+
+#[derive(Serialize, Deserialize)]
+#[serde(default)]
+struct Page {
+    text: String,
+}
+
+impl Default for Page {
+    fn default() -> Self {
+        let text = " ".repeat(100_000);
+        Self { text }
+    }
+}
+
+#[treewarden::entity(name = "albums", key = u64)]
+impl Album {
+    pub fn add(&mut self, page: Page) {
+        self.0 += page.text.len();
+    }
+}
+
+async fn start_with_albums(server: &Server, backlog_max: usize) -> TestCluster<Lists> {
+    let url = server.url();
+    let build = move |app: &mut App| {
+        let lists = app.entities::<List>()?;
+        let inbox = SqlInbox::new(&PostgresTarget::new(&url)?)
+            .expose(&lists, "push")
+            .expose(&lists, "fail")
+            .expose(&app.entities::<Album>()?, "add");
+        Ok((lists, app.sql_inbox(inbox)?))
+    };
+    let single =
+        TestClusterBuilder::new(1).configure(move |config| config.backlog_max(backlog_max));
+    let app = single.start(build).await.unwrap();
+    until_sql(server, "SELECT to_regproc('treewarden.send') IS NULL", "f").await;
+    app
+}
+
+/// Returns a query for the first keys `n` that share the lane of the key 1.
+fn neighbors(count: usize) -> String {
+    format!(
+        "SELECT n FROM generate_series(2, 99999) AS n
+        WHERE hashtext(n::text) & 15 = hashtext('1') & 15 ORDER BY n LIMIT {count}"
+    )
+}
+
+#[tokio::test]
+async fn receiver_that_the_backlog_refuses_holds_back_no_other() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start_with_albums(&server, 20).await;
+    let neighbor = server.sql(&neighbors(1));
+    server.sql(&format!(
+        "SELECT treewarden.send('lists', '1', 'fail'); {}",
+        push("1", 0..9)
+    ));
+    until_sql(&server, PENDING, "0").await;
+
+    server.sql(&(push("1", 9..609) + &push(&neighbor, 0..3)));
+    expect(app.node(0), neighbor.parse().unwrap(), 0..3).await;
+    until_sql(&server, PENDING, "600").await;
+    until_reported(app.system(0), "see backlog_max").await;
+}
+
+#[tokio::test]
+async fn command_that_the_backlog_refuses_holds_back_no_other_entity_type() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let _app = start_with_albums(&server, 20).await;
+    let fail = |keys: &str| {
+        format!("SELECT treewarden.send('lists', n::text, 'fail') FROM ({keys}) AS keys;")
+    };
+    server.sql(&fail(&neighbors(18)));
+    until_sql(&server, PENDING, "0").await;
+
+    server.sql(&format!(
+        r#"{} SELECT treewarden.send('albums', '1', 'add', '{{"page": {{}}}}')"#,
+        fail(&neighbors(600))
+    ));
+    until_sql(&server, PENDING, "600").await;
+}
+
+#[tokio::test]
+async fn rows_that_exceed_a_commit_once_encoded_arrive_in_several() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    let app = start_with_albums(&server, 1_000_000).await;
+    server.sql(&format!(
+        r#"SELECT treewarden.send('albums', '1', 'add', '{{"page": {{}}}}')
+        FROM generate_series(1, 200); {}"#,
+        push("1", 0..3)
+    ));
+    expect(app.node(0), 1, 0..3).await;
+    assert_eq!(metric(app.system(0), "app_sql_inbox_received_total"), 203.0);
 }
 
 #[tokio::test]
