@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 use tokio_postgres::types::Type;
 use treewarden_base::join::try_join_all;
@@ -257,11 +258,7 @@ pub(super) async fn maintain(database: Arc<Database<Export>>, parts: PostgresPar
     let export = &database.writer;
     let mut changes = parts.changes();
     loop {
-        // A store that has just started here may have refused rows, which the health must show at
-        // once. Stores start together, and the pause lets them share one pass.
-        let _ = timeout(MAINTAIN_EVERY - START_PAUSE, changes.changed()).await;
-        sleep(START_PAUSE).await;
-        changes.mark_unchanged();
+        until_next_pass(&mut changes).await;
 
         // The projections report a start that fails.
         if database.open().await.is_err() {
@@ -275,5 +272,47 @@ pub(super) async fn maintain(database: Arc<Database<Export>>, parts: PostgresPar
         };
         let error = maintaining.await.err();
         *export.unchecked.locked() = error.map(|error| format!("{error:#}"));
+    }
+}
+
+/// Waits for the regular pass, or for an earlier one after a change of this process's stores.
+///
+/// A store that has just started here may have refused rows, which the health must show at once.
+/// Stores start together, and the pause lets them share one pass.
+async fn until_next_pass<T>(stores: &mut watch::Receiver<T>) {
+    let _ = timeout(MAINTAIN_EVERY - START_PAUSE, stores.changed()).await;
+    sleep(START_PAUSE).await;
+    stores.mark_unchanged();
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::Instant;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn stores_that_start_together_share_one_early_pass() {
+        let (stores, mut changes) = watch::channel(());
+        let second = Duration::from_secs(1);
+        let begun = Instant::now();
+        let start_two = async {
+            for pause in [second, START_PAUSE / 2] {
+                sleep(pause).await;
+                stores.send_replace(());
+            }
+        };
+        tokio::join!(start_two, until_next_pass(&mut changes));
+        assert_eq!(begun.elapsed(), second + START_PAUSE);
+
+        let begun = Instant::now();
+        until_next_pass(&mut changes).await;
+        assert_eq!(begun.elapsed(), MAINTAIN_EVERY);
+
+        // This store has started during a pass.
+        let begun = Instant::now();
+        stores.send_replace(());
+        until_next_pass(&mut changes).await;
+        assert_eq!(begun.elapsed(), START_PAUSE);
     }
 }
