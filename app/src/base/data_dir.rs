@@ -161,7 +161,17 @@ impl DataDir {
         Ok(())
     }
 
-    pub(crate) fn has_files_in(&self, subdirectory: &str) -> bool {
+    /// Returns whether the store of a single process has files.
+    pub(crate) async fn has_store(&self) -> Result<bool, AppError> {
+        let dir = self.clone();
+        let found = spawn_blocking(move || dir.has_files_in(STORE)).await;
+        found.map_err(|error| AppError::Io {
+            path: self.path.clone(),
+            error: io::Error::other(error),
+        })
+    }
+
+    fn has_files_in(&self, subdirectory: &str) -> bool {
         match fs::read_dir(self.path.join(subdirectory)) {
             Ok(mut entries) => entries.next().is_some(),
             // Any other error is reported by the component that opens the subdirectory.
@@ -182,10 +192,13 @@ impl DataDir {
     pub(crate) async fn record(&self) -> Result<(), AppError> {
         let dir = self.clone();
         let path = self.record_file();
-        if fs::exists(&path) {
-            return Ok(());
-        }
-        let written = spawn_blocking(move || write(&dir.path, &dir.record)).await;
+        let write_once = move || {
+            if fs::exists(&dir.record_file()) {
+                return Ok(());
+            }
+            write(&dir.path, &dir.record)
+        };
+        let written = spawn_blocking(write_once).await;
         let written = written.unwrap_or_else(|error| Err(io::Error::other(error)));
         written.map_err(|error| AppError::Io { path, error })
     }

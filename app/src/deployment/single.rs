@@ -228,7 +228,7 @@ impl SingleStore {
     async fn exists(&self) -> Result<bool, AppError> {
         match &self.database {
             Some(database) => Ok(database.store_names().await?.iter().any(String::is_empty)),
-            None => Ok(self.dir.has_files_in(data_dir::STORE)),
+            None => self.dir.has_store().await,
         }
     }
 
