@@ -4,7 +4,7 @@
 //! tagged enum. An untagged enum can also decode as another variant. In a trial, the sender decodes
 //! its own bytes.
 //!
-//! Most types state what they expect to decode, so one trial [proves](super::proven) them for all
+//! Most types state what they expect to decode, so one trial proves them for all
 //! their values. The others accept whatever they find (`deserialize_any`), so the result depends on
 //! the value. Each message with such a type gets a trial, which also encodes the decoded value, and
 //! compares its shape with that of the original.
