@@ -54,7 +54,11 @@ fn parse(stat: &str) -> Option<(String, i32)> {
     let mut fields = rest.split_ascii_whitespace();
     let state = fields.next()?;
     let group = fields.nth(1)?.parse().ok()?;
-    (!matches!(state, "Z" | "X" | "x")).then(|| (name.to_owned(), group))
+
+    // The state is that of the main thread. The others keep the process's files and ports open.
+    let threads = fields.nth(14).and_then(|threads| threads.parse().ok());
+    let is_alive = !matches!(state, "Z" | "X" | "x") || threads > Some(1_u32);
+    is_alive.then(|| (name.to_owned(), group))
 }
 
 #[cfg(test)]
@@ -67,5 +71,13 @@ mod tests {
         assert_eq!(parse("12 (a) b (c) S 1 7 7 0 -1"), in_group);
         assert_eq!(parse("12 (sh) Z 1 7 7 0 -1"), None);
         assert_eq!(parse(""), None);
+    }
+
+    #[test]
+    fn process_lives_until_its_last_thread_has_exited() {
+        let stat =
+            |threads| format!("12 (db) Z 1 7 7 0 -1 4227084 90 0 0 0 3 1 0 0 20 0 {threads} 0");
+        assert_eq!(parse(&stat(2)), Some(("db".to_owned(), 7)));
+        assert_eq!(parse(&stat(1)), None);
     }
 }
