@@ -3,7 +3,11 @@
 use std::time::Duration;
 
 use crate::common::{Log, Order, actor, puppet, settle, system};
-use treewarden_supervisor::{AdminError, Child, Restart, Shutdown, Status, Supervisor};
+use tokio::time::{sleep, timeout};
+use treewarden_runtime::Failure;
+use treewarden_supervisor::{AdminError, Backoff, Child, Restart, Shutdown, Status, Supervisor};
+
+const SECOND: Duration = Duration::from_secs(1);
 
 #[tokio::test(start_paused = true)]
 async fn change_leaves_running_children_and_applies_at_next_exit() {
@@ -154,4 +158,64 @@ async fn change_rejects_a_dependency_between_dynamic_children() {
     let changed = Supervisor::dynamic("app").children(children);
     let refused = tree.change(changed).await;
     assert!(matches!(refused, Err(AdminError::Invalid(_))));
+}
+
+#[tokio::test(start_paused = true)]
+async fn change_takes_its_turn_between_failed_restarts() {
+    let db = Child::task("db", |cx| async move {
+        if cx.incarnation() == 1 {
+            cx.ready();
+        }
+        sleep(10 * SECOND).await;
+        Err(Failure::msg("no connection"))
+    });
+    let app = Supervisor::one_for_one("app");
+    let tree = app.clone().child(db.clone()).start(&system()).await;
+    let tree = tree.unwrap();
+    sleep(15 * SECOND).await;
+
+    let patient = app.child(db.backoff(Backoff::constant(60 * SECOND)));
+    let changed = timeout(6 * SECOND, tree.change(patient)).await;
+    changed.expect("it waits for one start").unwrap();
+    sleep(SECOND).await;
+    let children = tree.which_children().await.unwrap();
+    assert_eq!(children[0].status, Status::Restarting);
+}
+
+#[tokio::test(start_paused = true)]
+async fn change_precedes_the_calls_that_arrive_after_it() {
+    let log = Log::default();
+    let app = Supervisor::one_for_one("app").child(puppet("a", &log));
+    let tree = app.clone().start(&system()).await.unwrap();
+    actor(&tree, "a").tell(Order::Busy(SECOND)).await.unwrap();
+
+    let (stopped, changed, started) = tokio::join!(
+        biased;
+        tree.terminate_child("a"),
+        tree.change(app.child(puppet("b", &log))),
+        tree.restart_child("b"),
+    );
+    stopped.unwrap();
+    changed.unwrap();
+    started.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn change_during_a_drain_is_rejected() {
+    let log = Log::default();
+    let sub = Supervisor::one_for_one("sub");
+    let app = Supervisor::one_for_one("app").child(sub.clone());
+    let tree = app.start(&system()).await.unwrap();
+    let running = tree.supervisor("sub").unwrap();
+    let listener = puppet("listener", &log).intake();
+    running.start_child(listener.clone()).await.unwrap();
+    running.spawn_once("request", sleep(2 * SECOND));
+
+    let change = async {
+        sleep(SECOND).await;
+        running.change(sub.child(listener)).await
+    };
+    let (_, changed) = tokio::join!(running.shutdown(), change);
+    assert!(timeout(SECOND, tree.wait()).await.is_err(), "it runs");
+    assert!(matches!(changed, Err(AdminError::ShuttingDown)));
 }

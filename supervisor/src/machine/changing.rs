@@ -25,8 +25,8 @@ pub struct Changed {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Applies new settings and child specifications. Call it only while the machine [is
-    /// idle](Machine::is_idle), so that a restart in progress finishes under the old rules.
+    /// Applies new settings and child specifications. Call it only while no child is being started
+    /// or stopped, so that a restart in progress finishes under the old rules.
     ///
     /// The restart log is kept, and the new limit applies to it from the next restart.
     ///

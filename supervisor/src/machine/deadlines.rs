@@ -32,7 +32,11 @@ impl<H, R: Reason> Machine<H, R> {
                 }
             }
             Activity::StopTogether { .. } => self.overdue_together(deadline, now),
-            Activity::NotBegun | Activity::Idle | Activity::Drain { .. } | Activity::Ended => {}
+            Activity::NotBegun
+            | Activity::Idle
+            | Activity::Change
+            | Activity::Drain { .. }
+            | Activity::Ended => {}
         }
     }
 

@@ -22,7 +22,7 @@ impl<H, R: Reason> Machine<H, R> {
             | Activity::StopAll { .. }
             | Activity::StopTogether { .. }
             | Activity::Ended => return,
-            Activity::NotBegun | Activity::Idle => None,
+            Activity::NotBegun | Activity::Idle | Activity::Change => None,
             Activity::StartAll { starting } | Activity::StartGroup { starting } => Some(starting),
             Activity::RestartOne { child } => Some(child),
             Activity::StopGroup { stopping, .. } => Some(stopping),

@@ -79,7 +79,11 @@ impl<H, R: Reason> Machine<H, R> {
             | Activity::TerminateForCall { child: key, .. }
             | Activity::StopAll { stopping: key, .. } => is(key, Status::Stopping),
             Activity::StopTogether { left, .. } => (1..=self.children.len()).contains(&left),
-            Activity::NotBegun | Activity::Idle | Activity::Drain { .. } | Activity::Ended => true,
+            Activity::NotBegun
+            | Activity::Idle
+            | Activity::Change
+            | Activity::Drain { .. }
+            | Activity::Ended => true,
         }
     }
 
@@ -92,7 +96,11 @@ impl<H, R: Reason> Machine<H, R> {
             return true;
         };
         match self.activity {
-            Activity::NotBegun | Activity::Idle | Activity::Drain { .. } | Activity::Ended => false,
+            Activity::NotBegun
+            | Activity::Idle
+            | Activity::Change
+            | Activity::Drain { .. }
+            | Activity::Ended => false,
             Activity::StartAll { .. }
             | Activity::StartGroup { .. }
             | Activity::StartForCall { .. }
@@ -114,7 +122,11 @@ impl<H, R: Reason> Machine<H, R> {
             | Activity::StopGroup { stopping: key, .. }
             | Activity::TerminateForCall { child: key, .. }
             | Activity::StopAll { stopping: key, .. } => Some(key),
-            Activity::NotBegun | Activity::Idle | Activity::Drain { .. } | Activity::Ended => None,
+            Activity::NotBegun
+            | Activity::Idle
+            | Activity::Change
+            | Activity::Drain { .. }
+            | Activity::Ended => None,
         };
         !matches!(child.status(), Status::Starting | Status::Stopping) || awaited == Some(key)
     }

@@ -62,6 +62,8 @@ pub(super) enum Activity<R> {
     NotBegun,
     /// The supervisor is ready to handle the next inbox message.
     Idle,
+    /// It is the turn of a change, which the driver applies.
+    Change,
     /// The initial start of all children.
     StartAll { starting: ChildKey },
     /// A child is starting because of a call. `before` is its previous status, or `None` if the
@@ -174,6 +176,8 @@ enum Message<H> {
         call: CallId,
         request: Request<H>,
     },
+    /// The place of a change, which the driver keeps.
+    Change,
 }
 
 impl<H, R: Reason> Machine<H, R> {
@@ -551,6 +555,7 @@ impl<H, R: Reason> Machine<H, R> {
                     missing,
                 } => self.handle_looked(child, generation, missing, now),
                 Message::Call { call, request } => self.handle_request(call, request, now),
+                Message::Change => self.activity = Activity::Change,
             }
         }
     }
@@ -589,14 +594,30 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Acts on a [change](Self::change) and its new order. Poll the commands afterwards.
+    /// Reserves a turn for a change, after the messages that have arrived before it.
+    pub(crate) fn queue_change(&mut self, now: Duration) {
+        self.inbox.push_back(Message::Change);
+        self.handle_inbox(now);
+    }
+
+    /// Returns whether it is the turn of a change. It lasts until `end_change`.
+    pub(crate) fn awaits_change(&self) -> bool {
+        matches!(self.activity, Activity::Change)
+    }
+
+    /// Acts on a [change](Self::change) and its new order, during its turn.
     pub(crate) fn apply_change(&mut self, now: Duration) {
         let mut next = self.children.first();
         while let Some(key) = next {
             next = self.children.later(key);
             self.review_intake(key, now);
         }
-        self.inbox.push_back(Message::Regroup { previous: None });
+        self.inbox.push_front(Message::Regroup { previous: None });
+    }
+
+    /// Ends the turn of a change, whether or not it was applied. Poll the commands afterwards.
+    pub(crate) fn end_change(&mut self, now: Duration) {
+        self.activity = Activity::Idle;
         self.handle_inbox(now);
     }
 

@@ -18,7 +18,7 @@ pub use self::plan::{PhaseReport, PlanReport, ShutdownPlan};
 #[cfg(feature = "config")]
 pub(crate) use self::start::build;
 use crate::driver::SupervisorCell;
-use crate::driver::core::{ChildAddress, Message};
+use crate::driver::core::{ChildAddress, Message, PendingChange};
 use crate::error::{CallError, TreeFailed};
 use crate::events::report::{ShutdownReport, TreeEvent};
 use crate::machine::{
@@ -236,18 +236,17 @@ impl Tree {
     ///
     /// The ID of `supervisor` is ignored. For a dynamic supervisor, the list of children applies
     /// from its own next restart. Siblings that wait for the backoff of a group start at once if the
-    /// new strategy or order no longer ties them to it. The call waits while the supervisor starts
-    /// or stops a child.
+    /// new strategy or order no longer ties them to it. Like any call, it waits for the starts and
+    /// stops that were requested before it.
     ///
     /// # Errors
     ///
     /// [`Invalid`](AdminError::Invalid), or [`StartFailed`](AdminError::StartFailed) if a new child
-    /// cannot be built. Nothing is changed in either case.
+    /// cannot be built. [`ShuttingDown`](AdminError::ShuttingDown) once the supervisor has begun to
+    /// stop, even while it only drains. Nothing is changed in any of these cases.
     pub async fn change(&self, supervisor: Supervisor) -> Result<Changed, CallError> {
-        let supervisor = Box::new(supervisor);
-        self.cell
-            .ask_for(|reply| Message::Change { supervisor, reply })
-            .await
+        let change = |reply| Message::Change(Box::new(PendingChange { supervisor, reply }));
+        self.cell.ask_for(change).await
     }
 
     /// Returns the children in start order. (OTP lists the latest first.)

@@ -4,6 +4,7 @@ use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 
@@ -14,22 +15,46 @@ use crate::machine::{AdminError, Changed, ChildKey, Strategy};
 use crate::spec::Child;
 use crate::spec::Supervisor;
 
-impl Core {
-    /// Applies the pending changes, unless a child is being started or stopped.
-    pub(super) fn make_changes(&mut self, cell: &SupervisorCell) {
-        // The machine will not be idle again, and may be waiting for the caller's own exit.
-        if self.machine.exit_cause().is_some() || self.machine.has_ended() {
-            return self.changes.clear();
-        }
+/// A change that waits for its turn.
+pub(crate) struct PendingChange {
+    pub(crate) supervisor: Supervisor,
+    pub(crate) reply: oneshot::Sender<Result<Changed, CallError>>,
+}
 
-        while self.machine.is_idle()
-            && !self.has_commands_left
-            && let Some((supervisor, reply)) = self.changes.pop_front()
-        {
-            let changed = self.change(cell, *supervisor);
+impl Core {
+    /// Queues a change like a call. Dropping it fails the call with `ShuttingDown`.
+    pub(super) fn queue_change(&mut self, change: PendingChange) {
+        if self.machine.stop_cause().is_some() {
+            return;
+        }
+        if !self.machine.is_idle() && !self.is_dynamic() {
+            let ids = change.supervisor.children.iter().map(Child::id);
+            self.requested_ids.extend(ids.cloned());
+        }
+        self.changes.push_back(change);
+        self.machine.queue_change(self.now());
+    }
+
+    /// Applies the pending changes whose turn has come.
+    pub(super) fn make_changes(&mut self, cell: &SupervisorCell) {
+        loop {
+            // From the drain on, the supervisor drops the factories of the children that will not
+            // start again. A change could list such a child.
+            if self.machine.stop_cause().is_some() {
+                self.changes.clear();
+            }
+            if !self.machine.awaits_change() || self.has_commands_left {
+                return;
+            }
+
+            let change = self.changes.pop_front();
+            let outcome = change.map(|change| (self.change(cell, change.supervisor), change.reply));
+            self.machine.end_change(self.now());
             self.execute_commands(cell);
-            // The change stands even if the caller has stopped waiting.
-            let _ = reply.send(changed);
+            if let Some((changed, reply)) = outcome {
+                // The change stands even if the caller has stopped waiting.
+                let _ = reply.send(changed);
+            }
         }
     }
 

@@ -30,6 +30,7 @@ use treewarden_runtime::host::Life;
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Panic, Totals};
 
+pub(crate) use self::change::PendingChange;
 pub(crate) use self::entry::{ChildAddress, ChildEntry};
 pub(crate) use self::execute::End;
 use self::numbers::Numbers;
@@ -40,11 +41,10 @@ use super::reading::RemovedTotals;
 use super::{Building, ChildSite, View};
 use crate::error::{CallError, StartError};
 use crate::machine::{
-    Answer, CallId, Changed, ChildKey, Command, Event, Exceeded, ExitCause, ExitClass, Machine,
-    Reason, Request, Timer,
+    Answer, CallId, ChildKey, Command, Event, Exceeded, ExitCause, ExitClass, Machine, Reason,
+    Request, Timer,
 };
 use crate::spec::Child;
-use crate::spec::Supervisor;
 
 impl Reason for ExitReason {
     fn class(&self) -> ExitClass {
@@ -88,10 +88,7 @@ pub(crate) enum Message {
     /// The handle of a spawned child has changed its requests.
     Requested(Arc<Control>),
     /// A request to apply new settings and child specifications.
-    Change {
-        supervisor: Box<Supervisor>,
-        reply: ChangeReply,
-    },
+    Change(Box<PendingChange>),
     /// An administration call.
     Call {
         request: Request<ChildEntry>,
@@ -104,7 +101,6 @@ pub(crate) enum Message {
 }
 
 pub(crate) type Reply = oneshot::Sender<Result<Answer, CallError>>;
-pub(crate) type ChangeReply = oneshot::Sender<Result<Changed, CallError>>;
 
 /// The mutable state of a supervisor.
 pub(crate) struct Core {
@@ -128,8 +124,8 @@ pub(crate) struct Core {
     /// The IDs that calls have asked for since the machine was last idle. It has not admitted those
     /// children yet, but a spawned child must not take their IDs.
     requested_ids: HashSet<Arc<str>>,
-    /// Changes that wait until the machine is idle.
-    changes: VecDeque<(Box<Supervisor>, ChangeReply)>,
+    /// The changes that have a place in the machine's inbox, in arrival order.
+    changes: VecDeque<PendingChange>,
     calls_made: u64,
     /// Whether the machine's commands have filled the last slice; see `execute`.
     has_commands_left: bool,
@@ -422,11 +418,7 @@ impl Core {
 
             // These two do not correspond to a single event of the machine.
             Message::Requested(control) => return self.apply_requests(&control),
-            // A change waits until the machine is idle; see `make_changes`.
-            Message::Change { supervisor, reply } => {
-                self.changes.push_back((supervisor, reply));
-                return;
-            }
+            Message::Change(change) => return self.queue_change(*change),
 
             // The machine does no I/O, so it gets a call ID and the reply channel stays here.
             Message::Call { request, reply } => Event::Call {
