@@ -518,3 +518,45 @@ async fn temporary_worker_rejoins_after_a_restart_of_its_supervisor() {
     assert_eq!((workers.count(), workers.router().count()), (2, 2));
     workers.all()[1].ask(Order::Count).await.unwrap();
 }
+
+#[tokio::test(start_paused = true)]
+async fn resize_keeps_the_settings_of_a_change() {
+    let log = Log::default();
+    let strict = Pool::new("pool", 2, puppets(&log));
+    let (tree, workers) = start(&system(), &strict).await;
+    let make = puppets(&log);
+    let patient = pool_of(2, move |number| {
+        make(number).backoff(Backoff::constant(SECOND))
+    });
+    let supervisor = tree.supervisor("pool").unwrap();
+    supervisor.change(patient.child()).await.unwrap();
+
+    for size in [4, 3] {
+        workers.resize(size).await.unwrap();
+    }
+    log.take();
+    for number in [0, 2] {
+        workers.all()[number].tell(Order::Fail).await.unwrap();
+        settle().await;
+    }
+    assert_eq!(log.take(), "-0 -2", "both wait for their backoff");
+    sleep(2 * SECOND).await;
+    assert_eq!(log.take(), "+0 +2");
+}
+
+#[tokio::test(start_paused = true)]
+async fn change_keeps_the_size_of_a_pool() {
+    for size in [1, 5] {
+        let pool = pool(&Log::default(), 3);
+        let (tree, workers) = start(&system(), &pool).await;
+        workers.resize(size).await.unwrap();
+        let supervisor = tree.supervisor("pool").unwrap();
+        supervisor.change(pool.child()).await.unwrap();
+        assert_eq!(pool.find::<Order>(&tree).unwrap().all(), workers.all());
+
+        supervisor.kill();
+        settle().await;
+        assert_eq!(supervisor.count_children().await.unwrap().active, size);
+        assert_eq!(workers.count(), size);
+    }
+}

@@ -77,12 +77,9 @@ pub(super) static OF_SUPERVISOR: [Field<Supervisor>; 4] = [
         bounds: Bounds::Count(1..=4096),
         none: "",
         is_there: |supervisor| supervisor.equal.is_some(),
-        get: |supervisor| Some(Setting::Count(supervisor.children.len() as u64)),
+        get: |supervisor| Some(Setting::Count(supervisor.size() as u64)),
         set: |supervisor, workers| {
-            if let Some(equal) = &supervisor.equal {
-                let workers = usize::try_from(workers.count()).unwrap_or(usize::MAX);
-                supervisor.children = (0..workers).map(|number| (equal.0)(number)).collect();
-            }
+            supervisor.set_size(usize::try_from(workers.count()).unwrap_or(usize::MAX));
         },
     },
     Field {

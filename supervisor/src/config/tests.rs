@@ -572,3 +572,18 @@ async fn show_says_why_it_omits_the_settings_of_the_program() {
     let shown = config.show(&shop()).expect("the tree fits");
     assert!(shown.starts_with("# the program's settings"), "{shown}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn configured_size_keeps_other_children_and_survives_a_change() {
+    let config = read("[tree.\"/shop/payments\"]\nworkers = 7", &[]).unwrap();
+    let cache = Child::future("cache", std::future::pending::<()>);
+    let pool = payments().with(|pool| pool.child(cache));
+    let shop = Supervisor::one_for_one("shop").child(pool.child());
+    let tree = shop.configured(&config).start(&System::new("test")).await;
+    let tree = tree.unwrap();
+    let supervisor = tree.supervisor("payments").unwrap();
+    assert_eq!(supervisor.count_children().await.unwrap().active, 8);
+
+    supervisor.change(pool.child()).await.unwrap();
+    assert_eq!(pool.find::<Reply<()>>(&tree).unwrap().count(), 7);
+}

@@ -123,6 +123,8 @@ pub(crate) struct SupervisorCell {
     pub(crate) pool_handles: Mutex<Vec<Weak<dyn PoolHandle>>>,
     /// Serializes those resizes.
     pub(crate) resize_turn: tokio::sync::Mutex<()>,
+    /// Serializes changes, which may be derived from the current specification.
+    pub(crate) change_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl SupervisorCell {
@@ -182,7 +184,10 @@ impl SupervisorCell {
             abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
             pool_handles: Mutex::default(),
             resize_turn: tokio::sync::Mutex::default(),
+            change_turn: Arc::default(),
         });
+        let factory = supervisor.equal.clone();
+        cell.core.locked().keep_factory(&cell, factory);
 
         // The children need the cell. If one cannot be built, the addresses of the others are
         // closed.

@@ -13,6 +13,7 @@ use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, RwLock};
 
+use treewarden_runtime::plumbing::Contained;
 use treewarden_runtime::plumbing::guest::DetachedAddress;
 use treewarden_runtime::{ActorRef, LookupError};
 
@@ -98,22 +99,22 @@ impl PartitionSupervisor {
 
     /// Returns the supervisor of the partitions, to be added to a tree.
     pub fn child(&self) -> Supervisor {
-        self.of_size(self.partitions)
+        let children = (0..self.partitions).map(|number| self.partition(number));
+        let mut supervisor = self.supervisor.clone().children(children);
+        supervisor.equal = Some(self.factory());
+        supervisor
     }
 
     pub(crate) fn id(&self) -> &str {
         &self.supervisor.id
     }
 
-    pub(crate) fn of_size(&self, partitions: usize) -> Supervisor {
-        let children = (0..partitions).map(|number| self.partition(number));
-        let mut supervisor = self.supervisor.clone().children(children);
-        let plan = self.clone();
-        supervisor.equal = Some(Equal(Arc::new(move |number| plan.partition(number))));
-        supervisor
+    pub(super) fn factory(&self) -> Equal {
+        let plan = Contained::new(self.clone(), self.supervisor.id.clone());
+        Equal(Arc::new(move |number| plan.partition(number)))
     }
 
-    pub(crate) fn partition(&self, number: usize) -> Child {
+    fn partition(&self, number: usize) -> Child {
         let mut child = (self.make)(number);
         child.spec.id = number.to_string().into();
         child
@@ -157,13 +158,7 @@ pub(crate) fn actors_by_number<M: Send + 'static>(
     tree: &Tree,
 ) -> Result<Vec<ActorRef<M>>, LookupError> {
     // Surplus children that are still draining, and children that a call has added, do not count.
-    let core = tree.cell.core.locked();
-    let count = core
-        .specified_ids()
-        .filter(|id| id.parse::<usize>().is_ok())
-        .count();
-    drop(core);
-
+    let count = tree.cell.core.locked().member_count();
     if count == 0 {
         return Err(LookupError::NotFound { name: "0".into() });
     }

@@ -16,7 +16,6 @@ use super::partition::{PartitionSupervisor, actors_by_number};
 use crate::driver::PoolHandle;
 use crate::error::CallError;
 use crate::machine::{AdminError, Restart};
-use crate::spec::Supervisor;
 use crate::tree::Tree;
 
 /// The children to which a handle sends messages, by number.
@@ -136,7 +135,7 @@ impl Resizer {
 
     async fn shrink<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
         let before = members.count();
-        self.tree.change(self.shrunk(size, before)).await?;
+        self.specify(size, before).await?;
         let replaced = self.replace_gone(members, size).await;
         T::truncate(&self.handles(), size).await;
         self.remove(size, before).await.and(replaced)
@@ -144,7 +143,7 @@ impl Resizer {
 
     async fn grow<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
         // This adds the new children without starting them.
-        self.tree.change(self.plan.of_size(size)).await?;
+        self.specify(size, size).await?;
         let replaced = self.replace_gone(members, size).await;
 
         for number in members.count()..size {
@@ -168,7 +167,7 @@ impl Resizer {
     /// Removes the children that have not become members. The caller returns its own error.
     async fn roll_back<T: Members>(&self, members: &T, size: usize) {
         let started = members.count();
-        if self.tree.change(self.shrunk(started, size)).await.is_ok() {
+        if self.specify(started, size).await.is_ok() {
             let _ = self.remove(started, size).await;
             // A handle that was created during the resize has all the children.
             T::truncate(&self.handles(), started).await;
@@ -193,18 +192,26 @@ impl Resizer {
             .map_err(|_| AdminError::NotFound)
     }
 
-    /// Returns a specification of `size` children, followed by the surplus ones up to `before`.
-    /// Those are restarted only after a crash, and do not return with the supervisor.
-    fn shrunk(&self, size: usize, before: usize) -> Supervisor {
-        let surplus = (size..before).map(|number| {
-            let mut child = self.plan.partition(number);
-            child.spec.extras_mut().leaves = true;
-            child.spec.significant = false;
-            if child.spec.restart == Restart::Permanent {
-                child.spec.restart = Restart::Transient;
+    /// Changes the specification to `size` children, followed by the surplus ones up to `before`.
+    /// Those are restarted only after a crash, and do not return with the supervisor. All other
+    /// settings stay as they are.
+    async fn specify(&self, size: usize, before: usize) -> Result<(), CallError> {
+        let cell = &self.tree.cell;
+        let resized = || {
+            let mut supervisor = cell.core.locked().pool_specification(cell);
+            supervisor.equal.get_or_insert_with(|| self.plan.factory());
+            supervisor.set_size(before);
+
+            let children = supervisor.children.iter_mut();
+            for child in children.filter(|child| child.number() >= Some(size)) {
+                child.spec.extras_mut().leaves = true;
+                child.spec.significant = false;
+                if child.spec.restart == Restart::Permanent {
+                    child.spec.restart = Restart::Transient;
+                }
             }
-            child
-        });
-        self.plan.of_size(size).children(surplus)
+            supervisor
+        };
+        self.tree.change_to(resized).await.map(drop)
     }
 }

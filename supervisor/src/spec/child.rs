@@ -94,6 +94,11 @@ pub struct Child {
 }
 
 impl Child {
+    /// Returns the number of a worker or a partition, which is its ID.
+    pub(crate) fn number(&self) -> Option<usize> {
+        self.spec.id.parse().ok()
+    }
+
     /// Like `custom`, but the blueprint also receives the child's position among its siblings.
     #[track_caller]
     pub(crate) fn placed<F>(id: impl Into<Arc<str>>, blueprint: F) -> Self

@@ -1,5 +1,6 @@
 //! The specification of a supervisor.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -38,7 +39,6 @@ pub struct Supervisor {
     pub(crate) flags: Flags,
     pub(crate) children: Vec<Child>,
     /// The factory for more children, if the children are identical.
-    #[cfg_attr(not(feature = "config"), allow(dead_code))]
     pub(crate) equal: Option<Equal>,
     /// Overrides from the external configuration. Only a root has them.
     pub(crate) tune: Option<Arc<dyn Tune>>,
@@ -206,6 +206,27 @@ impl Supervisor {
     pub(crate) fn stop_together(mut self) -> Self {
         self.flags.stop_together = true;
         self
+    }
+
+    /// Sets the number of identical children, if the supervisor has their factory. Those that stay
+    /// keep their specifications, and so do the other children.
+    pub(crate) fn set_size(&mut self, size: usize) {
+        let Some(Equal(make)) = &self.equal else {
+            return;
+        };
+        let children = &mut self.children;
+        children.retain(|child| child.number().is_none_or(|number| number < size));
+
+        let present: HashSet<_> = children.iter().filter_map(Child::number).collect();
+        let missing = (0..size).filter(|number| !present.contains(number));
+        children.extend(missing.map(&**make));
+        children.sort_by_key(Child::number);
+    }
+
+    /// Returns the number of identical children.
+    #[cfg(feature = "config")]
+    pub(crate) fn size(&self) -> usize {
+        self.children.iter().filter_map(Child::number).count()
     }
 
     /// Adds a child. It starts after those added before it.

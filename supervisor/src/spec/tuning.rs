@@ -13,7 +13,6 @@ use super::{Child, Supervisor};
 
 /// A factory that builds one of several identical children from its number.
 #[derive(Clone)]
-#[cfg_attr(not(feature = "config"), allow(dead_code))]
 pub(crate) struct Equal(pub(crate) Arc<dyn Fn(usize) -> Child + Send + Sync>);
 
 impl fmt::Debug for Equal {

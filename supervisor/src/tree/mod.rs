@@ -233,6 +233,8 @@ impl Tree {
     ///   [`restart_child`](Self::restart_child).
     /// - Children that `supervisor` does not list are unchanged, and are ordered last. After a
     ///   restart of the supervisor itself, only the children of `supervisor` exist.
+    /// - A [pool](crate::Pool) and [partitions](crate::PartitionSupervisor) keep their current size,
+    ///   which only a resize changes. Later resizes keep the new settings and use the new factory.
     ///
     /// The ID of `supervisor` is ignored. For a dynamic supervisor, the list of children applies
     /// from its own next restart. Siblings that wait for the backoff of a group start at once if the
@@ -245,8 +247,34 @@ impl Tree {
     /// cannot be built. [`ShuttingDown`](AdminError::ShuttingDown) once the supervisor has begun to
     /// stop, even while it only drains. Nothing is changed in any of these cases.
     pub async fn change(&self, supervisor: Supervisor) -> Result<Changed, CallError> {
-        let change = |reply| Message::Change(Box::new(PendingChange { supervisor, reply }));
-        self.cell.ask_for(change).await
+        self.change_to(|| {
+            let mut supervisor = supervisor;
+            // Only a resize changes the size, because the handles of a pool have to follow it.
+            let size = self.cell.core.locked().pool_size();
+            if let Some(size) = size {
+                supervisor.set_size(size);
+            }
+            supervisor
+        })
+        .await
+    }
+
+    /// Applies the specification that `build` returns. No other change comes between the two.
+    /// `build` runs without the core's lock, so it may call the program's factories.
+    pub(crate) async fn change_to(
+        &self,
+        build: impl FnOnce() -> Supervisor,
+    ) -> Result<Changed, CallError> {
+        let turn = self.cell.change_turn.clone().lock_owned().await;
+        let supervisor = build();
+        let change = |reply| PendingChange {
+            supervisor,
+            reply,
+            _turn: turn,
+        };
+        self.cell
+            .ask_for(|reply| Message::Change(Box::new(change(reply))))
+            .await
     }
 
     /// Returns the children in start order. (OTP lists the latest first.)

@@ -1,10 +1,9 @@
 //! Applies new settings and child specifications to a running supervisor.
 
 use std::collections::{HashMap, VecDeque};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use tokio::sync::oneshot;
+use tokio::sync::{OwnedMutexGuard, oneshot};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 
@@ -14,11 +13,14 @@ use crate::error::CallError;
 use crate::machine::{AdminError, Changed, ChildKey, Strategy};
 use crate::spec::Child;
 use crate::spec::Supervisor;
+use crate::spec::tuning::Equal;
 
 /// A change that waits for its turn.
 pub(crate) struct PendingChange {
     pub(crate) supervisor: Supervisor,
     pub(crate) reply: oneshot::Sender<Result<Changed, CallError>>,
+    /// Keeps the next caller from reading the specification until this change is done.
+    pub(crate) _turn: OwnedMutexGuard<()>,
 }
 
 impl Core {
@@ -71,7 +73,10 @@ impl Core {
             tune.supervisor(&cell.path, &mut supervisor, false);
         }
         let Supervisor {
-            flags, children, ..
+            flags,
+            children,
+            equal,
+            ..
         } = supervisor;
         let specs: Vec<_> = children.iter().map(|child| child.spec.clone()).collect();
 
@@ -111,6 +116,8 @@ impl Core {
         self.machine.reorder(&order);
         self.initial = children.into_iter().zip(keys).collect();
         self.initial.retain(|(child, _)| !child.spec.leaves());
+        self.unreleased.clear();
+        self.keep_factory(cell, equal);
         for key in self.initial.iter().filter_map(|(_, key)| *key) {
             self.machine.set_specified(key, true);
         }
@@ -146,10 +153,42 @@ impl Core {
         self.machine.reorder(&order);
     }
 
-    /// Returns the IDs of the supervisor's specification, including children that were removed.
-    pub(crate) fn specified_ids(&self) -> impl Iterator<Item = &Arc<str>> {
+    /// Keeps the factory of a pool for its resizes. A root has no handle that could resize it.
+    pub(crate) fn keep_factory(&mut self, cell: &SupervisorCell, factory: Option<Equal>) {
+        if factory.is_some() && !cell.is_root() {
+            self.factory = factory;
+        }
+    }
+
+    /// Returns the number of workers or partitions in the specification, including removed ones.
+    pub(crate) fn member_count(&self) -> usize {
         let initial = self.initial.iter().map(|(child, _)| child);
-        initial.chain(self.unreleased.values()).map(Child::id)
+        let children = initial.chain(self.unreleased.values());
+        children.filter_map(Child::number).count()
+    }
+
+    /// Returns the number of workers or partitions, if the supervisor has any.
+    pub(crate) fn pool_size(&self) -> Option<usize> {
+        self.factory.as_ref()?;
+        Some(self.member_count()).filter(|size| *size > 0)
+    }
+
+    /// Returns the current specification of a pool. It omits the workers that were removed, so that
+    /// the factory builds their replacements.
+    pub(crate) fn pool_specification(&self, cell: &SupervisorCell) -> Supervisor {
+        let is_present =
+            |key: &Option<ChildKey>| key.is_some_and(|key| self.machine.child(key).is_some());
+        let kept = self
+            .initial
+            .iter()
+            .filter(|(child, key)| child.number().is_none() || is_present(key));
+        Supervisor {
+            id: cell.path.clone(),
+            flags: self.machine.flags().clone(),
+            children: kept.map(|(child, _)| child.clone()).collect(),
+            equal: self.factory.clone(),
+            tune: None,
+        }
     }
 
     /// Returns the present child for each child of a new list.

@@ -45,6 +45,7 @@ use crate::machine::{
     Request, Timer,
 };
 use crate::spec::Child;
+use crate::spec::tuning::Equal;
 
 impl Reason for ExitReason {
     fn class(&self) -> ExitClass {
@@ -107,6 +108,8 @@ pub(crate) struct Core {
     pub(crate) machine: Machine<ChildEntry, ExitReason>,
     /// The children of the specification in start order, with their keys unless they were deleted.
     initial: Vec<(Child, Option<ChildKey>)>,
+    /// The factory of a pool's workers, or of partitions. It is released together with `initial`.
+    factory: Option<Equal>,
     numbers: Numbers,
     /// The listed children of a dynamic supervisor, which are also found by their ID.
     listed: HashMap<Arc<str>, ChildKey>,
@@ -151,6 +154,7 @@ impl Core {
         Core {
             machine,
             initial: Vec::new(),
+            factory: None,
             numbers: Numbers::default(),
             listed: HashMap::new(),
             unreleased: HashMap::new(),

@@ -43,14 +43,16 @@ impl Core {
     /// Drops the specifications of all children, after the supervisor's last incarnation.
     pub(crate) fn release_specifications(&mut self) {
         self.initial.clear();
+        self.factory = None;
         self.unreleased.clear();
     }
 
     /// In the last incarnation, drops the specifications of removed children, and indexes the rest.
     pub(super) fn release_removed(&mut self, cell: &SupervisorCell) {
-        if self.initial.is_empty() || !cell.is_last.load(Ordering::SeqCst) {
+        if !cell.is_last.load(Ordering::SeqCst) {
             return;
         }
+        self.factory = None;
         for (child, key) in std::mem::take(&mut self.initial) {
             if let Some(key) = key.filter(|key| self.machine.child(*key).is_some()) {
                 self.unreleased.insert(key, child);
