@@ -13,7 +13,8 @@ use crate::error::{GaveUp, StartError};
 use crate::events::occurrence::in_words;
 use crate::events::report::{ShutdownReport, TreeEvent, state_of};
 use crate::machine::{
-    Answer, ChildKey, Command, DrainCommand, Escalation, ExitCause, Mark, Output, Report, Restart,
+    Answer, ChildKey, Command, DrainCommand, Escalation, ExitCause, Mark, Output, Reason, Report,
+    Restart,
 };
 use crate::policy::Memory;
 
@@ -316,12 +317,13 @@ impl Core {
             ExitCause::Shutdown | ExitCause::AutoShutdown { .. } => End::of(ExitReason::Shutdown),
             ExitCause::Killed => End::of(ExitReason::Killed),
             ExitCause::StartFailed { id, reason } => {
+                let is_permanent = reason.is_permanent();
                 let error = StartError::Child {
                     path: path_of(&id),
                     reason,
                 };
                 End {
-                    reason: ExitReason::Failed(Failure::passed_on(error.clone())),
+                    reason: ExitReason::Failed(failure_of_start(error.clone(), is_permanent)),
                     start_error: Some(error),
                     report: None,
                 }
@@ -343,6 +345,17 @@ impl Core {
                 }
             },
         })
+    }
+}
+
+/// Returns the failure of a supervisor whose child did not start. If that is permanent, the next
+/// start of the supervisor would fail too.
+#[track_caller]
+fn failure_of_start(error: StartError, is_permanent: bool) -> Failure {
+    if is_permanent {
+        Failure::passed_on(Failure::permanent(error))
+    } else {
+        Failure::passed_on(error)
     }
 }
 
