@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::process::Command;
 use tokio::time::timeout;
-use treewarden_supervisor::{Child, Process, Recycle, Report, Shutdown, Supervisor};
+use treewarden_supervisor::{Child, Process, Recycle, Report, Restart, Shutdown, Supervisor};
 
 use crate::common::{next, system};
 
@@ -51,4 +51,29 @@ async fn stopped_process_releases_its_closures() {
     let app = Supervisor::one_for_one("app").children([writer, Child::process("shell", process)]);
     let report = app.start(&system()).await.unwrap().shutdown().await;
     assert!(report.is_clean(), "{report}");
+}
+
+#[tokio::test]
+async fn survivors_of_a_crash_get_the_shutdown_time_of_a_change() {
+    // The leader exits when its input closes.
+    let (input, open) = std::io::pipe().unwrap();
+    let process = Process::new(move || {
+        let mut command = Command::new("/bin/sh");
+        let script = "(trap '' TERM; echo ready; exec sleep 600) & read line";
+        command.args(["-c", script]);
+        command.stdin(input.try_clone().unwrap());
+        command
+    });
+    let child = Child::process("shell", process.ready_when(|line| line == "ready"));
+    let child = child.restart(Restart::Temporary);
+    let app = |shutdown| Supervisor::one_for_one("app").child(child.clone().shutdown(shutdown));
+    let tree = app(Shutdown::Infinity).start(&system()).await.unwrap();
+    tree.change(app(Shutdown::BrutalKill)).await.unwrap();
+
+    let mut events = tree.events();
+    drop(open);
+    let has_exited = |report: &Report<_>| matches!(report, Report::Exited { .. });
+    let exited = timeout(Duration::from_secs(20), next(&mut events, has_exited)).await;
+    tree.shutdown().await;
+    exited.expect("the survivor is killed");
 }

@@ -110,7 +110,8 @@ pub trait ChildKind: Send + 'static {
     /// Returns a human-readable name of the kind: `actor`, `task`, ...
     fn kind(&self) -> Cow<'static, str>;
 
-    /// Receives the restart and shutdown policies of the next incarnation, before each start.
+    /// Receives the restart and shutdown policies of the next incarnation, before each start. It is
+    /// called again if a [change](crate::Tree::change) replaces those of a running incarnation.
     ///
     /// Implement it if an incarnation that exits on its own can leave something behind that must be
     /// stopped.

@@ -149,7 +149,8 @@ impl fmt::Debug for Process {
 pub(super) struct ProcessKind {
     child: ChildContext,
     process: Process,
-    terms: (Restart, Shutdown),
+    /// Shared with the incarnation, because a change applies to its exit.
+    terms: Arc<Mutex<(Restart, Shutdown)>>,
     reaper: Option<Arc<Reaper>>,
     commands: CommandSender,
     turns: Turns,
@@ -165,7 +166,7 @@ impl ProcessKind {
             reaper: process.reaper.then(Arc::default),
             child,
             process,
-            terms: Default::default(),
+            terms: Arc::default(),
             commands: CommandSender::default(),
             turns: Turns::default(),
             is_recycled: Arc::default(),
@@ -192,7 +193,7 @@ impl ChildKind for ProcessKind {
         let begin = Begin {
             process: self.process.clone(),
             path: self.child.path.clone(),
-            terms: self.terms,
+            terms: self.terms.clone(),
             reaper: self.reaper.clone(),
             commands: self.commands.renew(),
             is_recycled: self.is_recycled.clone(),
@@ -212,7 +213,7 @@ impl ChildKind for ProcessKind {
     }
 
     fn configure(&mut self, restart: Restart, shutdown: Shutdown) {
-        self.terms = (restart, shutdown);
+        *self.terms.locked() = (restart, shutdown);
     }
 
     fn stop(&mut self) {

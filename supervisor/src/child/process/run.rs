@@ -35,7 +35,7 @@ const SAME_SIGNAL: Duration = Duration::from_millis(200);
 pub(super) struct Begin {
     pub(super) process: Process,
     pub(super) path: Arc<str>,
-    pub(super) terms: (Restart, Shutdown),
+    pub(super) terms: Arc<Mutex<(Restart, Shutdown)>>,
     pub(super) reaper: Option<Arc<Reaper>>,
     pub(super) commands: watch::Receiver<ChildCommand>,
     /// Whether a stop command is for recycling.
@@ -113,8 +113,7 @@ async fn follow(
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
     let mut commands = begin.commands;
-    let (restart, shutdown) = begin.terms;
-    let mut termination = Termination::new(shutdown);
+    let mut termination = Termination::new();
     let mut leader_runs = true;
     let mut failed_wait = None;
 
@@ -137,7 +136,8 @@ async fn follow(
 
                 // Other members have outlived the leader. If no stop is under way, they are stopped
                 // now.
-                termination.handle_left_over(Instant::now())
+                let (_, shutdown) = *begin.terms.locked();
+                termination.handle_left_over(shutdown, Instant::now())
             }
             () = group.gone(), if !leader_runs => break,
             command = next_command(&mut commands, termination.last_command()) => {
@@ -166,6 +166,7 @@ async fn follow(
     }
 
     // A service manager may signal the process just before this program. That is no failure.
+    let (restart, _) = *begin.terms.locked();
     let may_be_the_signal =
         |status| was_terminated(status) || (status.success() && restart == Restart::Permanent);
 

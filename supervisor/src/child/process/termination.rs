@@ -27,7 +27,6 @@ pub(super) enum GroupSignal {
 /// The termination of one incarnation.
 #[derive(Debug)]
 pub(super) struct Termination {
-    shutdown: Shutdown,
     last_command: ChildCommand,
     was_asked: bool,
     is_recycled: bool,
@@ -37,10 +36,8 @@ pub(super) struct Termination {
 }
 
 impl Termination {
-    /// `shutdown` is the time that the group has to exit if its leader exits unprompted.
-    pub(super) fn new(shutdown: Shutdown) -> Self {
+    pub(super) fn new() -> Self {
         Termination {
-            shutdown,
             last_command: ChildCommand::Run,
             was_asked: false,
             is_recycled: false,
@@ -94,12 +91,17 @@ impl Termination {
         self.leader = Some((status, self.last_command));
     }
 
-    /// Handles members of the group that outlived the leader.
-    pub(super) fn handle_left_over(&mut self, now: Instant) -> Option<GroupSignal> {
+    /// Handles members of the group that outlived the leader. `shutdown` is the time that they have
+    /// to exit if the leader has exited unprompted.
+    pub(super) fn handle_left_over(
+        &mut self,
+        shutdown: Shutdown,
+        now: Instant,
+    ) -> Option<GroupSignal> {
         if self.is_timed_by_supervisor() {
             return None;
         }
-        match self.shutdown {
+        match shutdown {
             Shutdown::BrutalKill => return Some(GroupSignal::Kill),
             // On overflow, there is no deadline.
             Shutdown::Timeout(after) => self.kill_at = now.checked_add(after),
@@ -156,7 +158,7 @@ mod tests {
     const SIGTERM: i32 = 15;
 
     fn termination() -> Termination {
-        Termination::new(Shutdown::Timeout(GRANTED))
+        Termination::new()
     }
 
     fn exit_code(code: i32) -> ExitStatus {
@@ -169,7 +171,7 @@ mod tests {
         let now = Instant::now();
         termination.handle_leader_end(exit_code(1));
         assert_eq!(
-            termination.handle_left_over(now),
+            termination.handle_left_over(Shutdown::Timeout(GRANTED), now),
             Some(GroupSignal::Terminate)
         );
         assert_eq!(termination.kill_at(), Some(now + GRANTED));
@@ -185,7 +187,10 @@ mod tests {
             Some(GroupSignal::Terminate)
         );
         termination.handle_leader_end(ExitStatus::from_raw(SIGTERM));
-        assert_eq!(termination.handle_left_over(Instant::now()), None);
+        assert_eq!(
+            termination.handle_left_over(Shutdown::Timeout(GRANTED), Instant::now()),
+            None
+        );
         assert_eq!(termination.kill_at(), None);
         assert_eq!(
             termination.handle_command(ChildCommand::Kill),
@@ -199,7 +204,7 @@ mod tests {
         let now = Instant::now();
         termination.handle_leader_end(exit_code(1));
         assert_eq!(
-            termination.handle_left_over(now),
+            termination.handle_left_over(Shutdown::Timeout(GRANTED), now),
             Some(GroupSignal::Terminate)
         );
         assert_eq!(termination.handle_command(ChildCommand::Stop), None);
@@ -209,10 +214,10 @@ mod tests {
     #[test]
     fn shutdown_timeout_may_be_zero_or_infinite() {
         let left_over = |shutdown| {
-            let mut termination = Termination::new(shutdown);
+            let mut termination = Termination::new();
             termination.handle_leader_end(exit_code(0));
             (
-                termination.handle_left_over(Instant::now()),
+                termination.handle_left_over(shutdown, Instant::now()),
                 termination.kill_at(),
             )
         };

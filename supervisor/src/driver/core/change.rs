@@ -10,7 +10,7 @@ use treewarden_runtime::ExitReason;
 use super::{ChildEntry, Core};
 use crate::driver::{ChildSite, SupervisorCell};
 use crate::error::CallError;
-use crate::machine::{AdminError, Changed, ChildKey, Strategy};
+use crate::machine::{AdminError, Changed, ChildKey, ChildSpec, Status, Strategy};
 use crate::spec::Child;
 use crate::spec::Supervisor;
 use crate::spec::tuning::Equal;
@@ -94,11 +94,19 @@ impl Core {
             }
         }
 
+        let reconfigured = specs
+            .iter()
+            .filter_map(|spec| Some((self.running_with_other_terms(spec)?, spec)));
+        let reconfigured: Vec<_> = reconfigured.collect();
         let changed = self.machine.change(flags, &specs);
         let changed = changed.map_err(AdminError::Invalid)?;
         let abandons_hung = self.machine.flags().abandon_hung;
         cell.abandons_hung.store(abandons_hung, Ordering::Relaxed);
         *cell.strategy.locked() = self.machine.flags().strategy;
+
+        for (key, spec) in reconfigured {
+            self.with(key, |entry| entry.reconfigure(spec));
+        }
 
         // `Machine::change` has validated the list, and has updated the existing children.
         for child in &children {
@@ -126,6 +134,15 @@ impl Core {
         // The new settings may have raised `children_max`, so servers check for a free slot again.
         self.announce_vacancy();
         Ok(changed)
+    }
+
+    /// Returns the running child whose restart type or shutdown `spec` would change.
+    fn running_with_other_terms(&self, spec: &ChildSpec) -> Option<ChildKey> {
+        let key = self.machine.child_by_id(&spec.id)?;
+        let child = self.machine.child(key)?;
+        let differs =
+            child.spec().restart != spec.restart || child.spec().shutdown != spec.shutdown;
+        (differs && child.status() == Status::Running).then_some(key)
     }
 
     /// Prepares a restart of the supervisor: added children are removed, and removed ones return.

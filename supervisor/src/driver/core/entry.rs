@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 
 use treewarden_runtime::host::{HostHandle, Life, Observer};
-use treewarden_runtime::plumbing::Contained;
+use treewarden_runtime::plumbing::{Contained, contain};
 use treewarden_runtime::{ActorRef, Dispatcher, ExitReason, Failure, Panic, Suspect};
 
 use super::numbers::number_in;
@@ -15,7 +15,7 @@ use super::{Core, Message};
 use crate::driver::{ChildSite, SupervisorCell};
 use crate::events::report::TreeEvent;
 use crate::events::tree_log::TreeLog;
-use crate::machine::{ChildKey, ChildRole, NO_CHILD, Report, Strategy};
+use crate::machine::{ChildKey, ChildRole, ChildSpec, NO_CHILD, Report, Strategy};
 use crate::spec::{Child, ChildContext, ChildKind};
 use crate::tree::Tree;
 
@@ -94,6 +94,13 @@ impl ChildEntry {
             host: self.kind.host()?,
             observer: self.observer.clone(),
         })
+    }
+
+    /// Passes changed policies to the running incarnation.
+    pub(super) fn reconfigure(&mut self, spec: &ChildSpec) {
+        if let Err(panic) = contain(|| self.kind.configure(spec.restart, spec.shutdown)) {
+            tracing::error!(path = %self.path(), %panic, "a method of a custom child kind panicked");
+        }
     }
 
     /// Records the exit of an incarnation.
