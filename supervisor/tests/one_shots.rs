@@ -231,3 +231,17 @@ async fn future_times_out_on_a_dispatcher_with_another_clock() {
     assert_eq!(tree.shutdown().await.stalled.len(), 1);
     runtime.shutdown_background();
 }
+
+#[tokio::test(start_paused = true)]
+async fn kill_during_the_drain_is_the_exit_reason() {
+    for app in [Supervisor::one_for_one("app"), Supervisor::dynamic("app")] {
+        let tree = app.start(&system()).await.unwrap();
+        tree.spawn_once("job", tokio::time::sleep(Duration::from_secs(3)));
+        let kill = async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            tree.kill();
+        };
+        let (report, ()) = tokio::join!(tree.shutdown(), kill);
+        assert_eq!(report.reason.kind(), "killed");
+    }
+}

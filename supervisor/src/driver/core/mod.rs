@@ -388,6 +388,9 @@ impl Core {
             } else if matches!(message, Message::Kill) {
                 // Only one-shot futures are left. Any other message is dropped, which fails its
                 // call.
+                if self.cause.is_some() && !self.one_shots.is_empty() {
+                    self.cause = Some(ExitCause::Killed);
+                }
                 self.cut_one_shots(cell);
             }
         }
