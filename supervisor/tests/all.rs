@@ -42,6 +42,7 @@ mod shutdown;
 mod siblings;
 #[cfg(all(unix, feature = "signal"))]
 mod signal;
+mod slashes;
 mod slices;
 mod spawn;
 mod spawn_shutdown;

@@ -233,10 +233,9 @@ impl SupervisorCell {
             .map_err(|failure| AdminError::StartFailed(ExitReason::Failed(failure)))
     }
 
-    /// Returns the last part of `path`, if it is directly below this supervisor.
-    pub(crate) fn name_of_child<'p>(&self, path: &'p str) -> Option<&'p str> {
-        let name = path.strip_prefix(&*self.path)?.strip_prefix('/')?;
-        (!name.contains('/')).then_some(name)
+    /// Converts the path of a descendant to one that is relative to this supervisor.
+    pub(crate) fn path_below<'p>(&self, path: &'p str) -> Option<&'p str> {
+        path.strip_prefix(&*self.path)?.strip_prefix('/')
     }
 
     pub(crate) fn is_dynamic(&self) -> bool {
@@ -546,8 +545,17 @@ impl SupervisorCell {
                 "a supervisor",
             ));
         }
-        let (id, rest) = path_below.split_once('/').unwrap_or((path_below, ""));
-        self.core.locked().find(id)?.kind.find(rest)
+        let core = self.core.locked();
+        splits(path_below).find_map(|(name, rest)| core.find(name)?.kind.find(rest))
+    }
+
+    /// Returns the supervisor and the key of the child at this relative path.
+    pub(crate) fn locate(self: &Arc<Self>, path_below: &str) -> Option<(Arc<Self>, ChildKey)> {
+        let core = self.core.locked();
+        splits(path_below).find_map(|(name, rest)| match rest {
+            "" => Some((self.clone(), core.key_of(name)?)),
+            rest => core.find(name)?.supervisor()?.locate(rest),
+        })
     }
 
     /// Calls `with` on the child at this path, if that child's supervisor is running.
@@ -556,11 +564,8 @@ impl SupervisorCell {
         path: &str,
         with: impl FnOnce(&mut ChildEntry) -> T,
     ) -> Option<T> {
-        let below = path.strip_prefix(&*self.path)?.strip_prefix('/')?;
-        let (parent, id) = below.rsplit_once('/').unwrap_or(("", below));
-        let parent = self.find_below(parent)?.downcast::<Tree>().ok()?;
-        let mut core = parent.cell.core.locked();
-        let key = core.key_of(id)?;
+        let (parent, key) = self.locate(self.path_below(path)?)?;
+        let mut core = parent.core.locked();
         core.machine.handle_mut(key).map(with)
     }
 
@@ -607,6 +612,14 @@ impl SupervisorCell {
     }
 }
 
+/// Returns each way to split a relative path into a child's name and the rest, shortest name first.
+/// There are several, because an ID may contain a slash.
+pub(super) fn splits(path: &str) -> impl Iterator<Item = (&str, &str)> {
+    let slashes = path.match_indices('/');
+    let splits = slashes.map(|(at, _)| (&path[..at], &path[at + 1..]));
+    splits.chain([(path, "")])
+}
+
 impl Root for SupervisorCell {
     fn setups(self: Arc<Self>) -> Vec<Setup> {
         self.setups_of_tree()
@@ -621,13 +634,12 @@ impl Root for SupervisorCell {
     }
 
     fn find(self: Arc<Self>, path: &str) -> Option<(Box<dyn Any + Send>, &'static str)> {
-        let below = path.strip_prefix(&*self.path)?.strip_prefix('/')?;
-        self.find_below(below).map(Found::into_parts)
+        self.find_below(self.path_below(path)?)
+            .map(Found::into_parts)
     }
 
     fn actions(self: Arc<Self>, path: &str) -> Vec<Action> {
-        let below = path.strip_prefix(&*self.path);
-        match below.and_then(|below| below.strip_prefix('/')) {
+        match self.path_below(path) {
             Some(below) => self.actions_below(below),
             None => Vec::new(),
         }

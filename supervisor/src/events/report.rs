@@ -150,6 +150,8 @@ pub struct ShutdownReport {
     /// The children that did not get their shutdown time, so that their work may be lost. Each was
     /// waiting for its restart, or was dropped because of a failure or a kill.
     pub unfinished: Vec<Arc<str>>,
+    /// Whether the supervisor itself gave up. With `Escalation::Shutdown`, `reason` does not show it.
+    pub(crate) has_given_up: bool,
 }
 
 impl ShutdownReport {
@@ -163,6 +165,7 @@ impl ShutdownReport {
             gave_up: Vec::new(),
             dropped: Vec::new(),
             unfinished: Vec::new(),
+            has_given_up: false,
         }
     }
 
@@ -176,6 +179,7 @@ impl ShutdownReport {
             gave_up: to_vec_in_slices(&self.gave_up).await,
             dropped: to_vec_in_slices(&self.dropped).await,
             unfinished: to_vec_in_slices(&self.unfinished).await,
+            has_given_up: self.has_given_up,
         }
     }
 
@@ -186,15 +190,9 @@ impl ShutdownReport {
         self.stalled.is_empty() && self.ended_badly.is_empty() && self.unfinished.is_empty()
     }
 
-    /// Returns whether the supervisor at this path has given up, crashed or was killed.
-    pub(crate) fn is_failure_of(&self, supervisor: &str) -> bool {
-        // With `Escalation::Shutdown`, the exit reason does not show that it gave up.
-        let is_own = |child: &str| {
-            child
-                .rsplit_once('/')
-                .is_some_and(|(parent, _)| parent == supervisor)
-        };
-        !self.reason.is_orderly() || self.gave_up.iter().any(|(child, _)| is_own(child))
+    /// Returns whether the supervisor has given up, crashed or was killed.
+    pub(crate) fn is_failure(&self) -> bool {
+        !self.reason.is_orderly() || self.has_given_up
     }
 }
 

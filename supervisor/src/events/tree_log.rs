@@ -52,6 +52,7 @@ struct ShutdownRecord {
     gave_up: Vec<(Arc<str>, Exceeded)>,
     dropped: Vec<Arc<str>>,
     unfinished: Vec<Arc<str>>,
+    has_given_up: bool,
 }
 
 impl ShutdownRecord {
@@ -199,6 +200,13 @@ impl TreeLog {
         }
     }
 
+    /// Records that the supervisor at this path stops because it gives up.
+    pub(crate) fn note_giving_up(&self, path: &str) {
+        if let Some(record) = self.0.shutdowns.locked().get_mut(path) {
+            record.has_given_up = true;
+        }
+    }
+
     /// Removes the record of a supervisor that has exited, and returns it as a report.
     pub(crate) fn end_shutdown(&self, path: &str, reason: ExitReason) -> Option<ShutdownReport> {
         let record = self.0.shutdowns.locked().remove(path)?;
@@ -211,6 +219,7 @@ impl TreeLog {
             gave_up: record.gave_up,
             dropped: record.dropped,
             unfinished: record.unfinished,
+            has_given_up: record.has_given_up,
         })
     }
 

@@ -69,6 +69,8 @@ pub(crate) fn begins(tree: &Tree) {
 /// - **On a second signal**, everything is killed. The exit code is 1.
 /// - **If the tree exits on its own**, the exit code is 1 if it gave up, crashed or was killed,
 ///   and 0 otherwise.
+/// - **If another tree of `start` fails** after `start` has returned, the program keeps running, and
+///   its exit code is 1 in the end.
 ///
 /// A cluster node leaves its cluster after the trees have stopped, and keeps running until then even
 /// if the program drops it. That applies to each node that `start` starts, and to those that the
@@ -119,7 +121,7 @@ impl End {
             return 1 + u8::from(is_for_good(failure));
         }
         let mut reports = self.reports.iter();
-        let is_bad = self.is_killed || reports.any(|(path, report)| report.is_failure_of(path));
+        let is_bad = self.is_killed || reports.any(|(_, report)| report.is_failure());
         is_bad.into()
     }
 }
@@ -185,8 +187,9 @@ where
     };
 
     // A start that failed or was interrupted may have started trees too, so every case stops them.
-    let begun = std::mem::take(&mut *begun.locked());
-    let mut trees = without_failed_starts(begun).await;
+    let mut trees = std::mem::take(&mut *begun.locked());
+    // The program has had the chance to handle the exit of any tree that has already ended.
+    trees.retain(|tree| !tree.cell.has_ended());
     let failure = match started {
         Ok(Some(tree)) => {
             let failure = tokio::select! {
@@ -196,7 +199,7 @@ where
                 failure = nodes.failed() => Some(failure),
             };
 
-            // `BEGUN` is task-local, so it lacks a tree that another task started.
+            // The tree is missing if it had ended, or if another task has started it.
             let is_known = trees
                 .iter()
                 .any(|begun| Arc::ptr_eq(&begun.cell, &tree.cell));
@@ -219,17 +222,6 @@ where
         failure,
         ..stop(&trees, &nodes, second_signal).await
     }
-}
-
-/// Removes the trees that have failed to start. The program has handled or returned their errors.
-async fn without_failed_starts(begun: Vec<Tree>) -> Vec<Tree> {
-    let mut trees = Vec::new();
-    for tree in begun {
-        let has_failed = tree.cell.has_ended()
-            && matches!(tree.cell.started().await, Err(StartError::Child { .. }));
-        trees.extend((!has_failed).then_some(tree));
-    }
-    trees
 }
 
 /// Stops the trees in reverse order and then the nodes, or kills the trees at the second signal.
@@ -405,6 +397,19 @@ mod tests {
             let system = System::new("test");
             let first = Supervisor::one_for_one("app").child(fails(Failure::msg("later")));
             assert!(first.start(&system).await.is_err());
+            Ok(Supervisor::one_for_one("app").start(&system).await?)
+        };
+        let end = until_the_end(start, one_signal()).await;
+        assert_eq!(end.code(), 0, "{end}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn tree_that_gave_up_during_the_start_is_no_failure() {
+        let start = async {
+            let system = System::new("test");
+            let ends = Child::future("ends", || sleep(Duration::from_secs(1)));
+            let warmup = Supervisor::one_for_one("warmup").child(ends);
+            warmup.start(&system).await?.wait().await;
             Ok(Supervisor::one_for_one("app").start(&system).await?)
         };
         let end = until_the_end(start, one_signal()).await;

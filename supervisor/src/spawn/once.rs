@@ -51,10 +51,15 @@ fn note_source(cell: &SupervisorCell, core: &mut Core) {
     // A task outside the tree has no value.
     let _ = SOURCE.try_with(|source| {
         if !source.is_known.get()
-            && let Some(name) = cell.name_of_child(&source.path)
+            && let Some(name) = cell.path_below(&source.path)
+            && let Some(key) = core.key_of(name)
+            && core
+                .machine
+                .child(key)
+                .is_some_and(|child| *child.handle().path() == source.path)
         {
             source.is_known.set(true);
-            core.note_source_of_work(cell, name);
+            core.note_source_of_work(cell, key);
         }
     });
 }

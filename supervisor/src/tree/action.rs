@@ -118,16 +118,13 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
 impl SupervisorCell {
     /// Returns the actions for the child at this path, which is relative to this supervisor.
     pub(crate) fn actions_below(self: &Arc<Self>, path_below: &str) -> Vec<Action> {
-        let (parent, id) = path_below.rsplit_once('/').unwrap_or(("", path_below));
-        let parent = self
-            .find_below(parent)
-            .map(|found| found.downcast::<Tree>());
-        let Some(Ok(parent)) = parent else {
+        let Some((cell, key)) = self.locate(path_below) else {
             return Vec::new();
         };
-        let Some((key, path, facts)) = parent.cell.facts_of(id) else {
+        let Some((path, facts)) = cell.facts_of(key) else {
             return Vec::new();
         };
+        let parent = Tree { cell };
         let offered = offers(facts).into_iter().map(|(verb, effect)| {
             let parent = parent.clone();
             Action::new(path.clone(), verb.name(), effect, move |_| {
@@ -138,9 +135,8 @@ impl SupervisorCell {
         offered.collect()
     }
 
-    fn facts_of(&self, id: &str) -> Option<(ChildKey, Arc<str>, Facts)> {
+    fn facts_of(&self, key: ChildKey) -> Option<(Arc<str>, Facts)> {
         let core = self.core.locked();
-        let key = core.key_of(id)?;
         let child = core.machine.child(key)?;
         let mut node = NodeReading::new(child.handle().path().clone(), "", "");
         child.handle().kind.figures(&mut node);
@@ -153,7 +149,7 @@ impl SupervisorCell {
             restarts_with_siblings: core.machine.flags().strategy.restarts_siblings(),
             queued: node.queued.unwrap_or(0),
         };
-        Some((key, node.path, facts))
+        Some((node.path, facts))
     }
 }
 

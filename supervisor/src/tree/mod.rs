@@ -443,7 +443,7 @@ impl Tree {
             None => self.shutdown().await,
         };
 
-        if !report.is_failure_of(self.path()) {
+        if !report.is_failure() {
             return Ok(report);
         }
         Err(TreeFailed {

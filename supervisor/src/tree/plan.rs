@@ -21,7 +21,6 @@ use treewarden_runtime::plumbing::{Contained, contain};
 use super::Tree;
 use crate::error::CallError;
 use crate::events::report::ShutdownReport;
-use crate::machine::Target;
 
 /// The runbook names this target, so it does not follow the path of the module.
 const LOG_TARGET: &str = "treewarden_supervisor::plan";
@@ -215,19 +214,15 @@ async fn run_action(mut action: Contained<Action, Arc<str>>) -> Outcome {
 }
 
 async fn stop_child(tree: &Tree, path: &str) -> Outcome {
-    let (parent, id) = match path.rsplit_once('/') {
-        None => (Ok(tree.clone()), path),
-        Some((parent, id)) => (tree.supervisor(parent), id),
-    };
-    let stopped = match parent {
-        Ok(parent) => {
-            // A call identifies the child of a dynamic supervisor only by its key.
-            let key = parent.cell.core.locked().key_of(id);
-            parent
-                .terminate_child(key.map_or_else(|| Target::from(id), Target::Key))
-                .await
-        }
-        Err(_) => Err(CallError::NotFound),
+    let stopped = match (tree.cell.locate(tree.below(path)), path.rsplit_once('/')) {
+        (Some((cell, key)), _) => Tree { cell }.terminate_child(key).await,
+
+        // The call shows whether the child is missing because its supervisor has exited.
+        (None, None) => tree.terminate_child(path).await,
+        (None, Some((parent, id))) => match tree.supervisor(parent) {
+            Ok(parent) => parent.terminate_child(id).await,
+            Err(_) => Err(CallError::NotFound),
+        },
     };
     match stopped {
         // A supervisor that is shutting down stops its children anyway.

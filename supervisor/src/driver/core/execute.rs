@@ -271,6 +271,7 @@ impl Core {
             Report::LimitExceeded { exceeded, .. } => {
                 self.blamed = Some((path.clone(), Some(exceeded)));
                 cell.begin_shutdown_after(entry);
+                cell.log.note_giving_up(&cell.path);
             }
             Report::AutoShutdown { .. } => {
                 cell.begin_shutdown_after(entry);

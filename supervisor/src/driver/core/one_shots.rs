@@ -22,7 +22,7 @@ use treewarden_runtime::ExitReason;
 use super::Core;
 use super::execute::SLICE;
 use crate::driver::SupervisorCell;
-use crate::machine::{Event, Report};
+use crate::machine::{ChildKey, Event, Report};
 use crate::spawn::OneShot;
 
 /// The maximum number of slots that an empty table retains.
@@ -311,15 +311,13 @@ impl Core {
         }
     }
 
-    /// Records that the child with this name has spawned a one-shot future.
-    pub(crate) fn note_source_of_work(&mut self, cell: &SupervisorCell, name: &str) {
-        if let Some(key) = self.key_of(name) {
-            self.machine.change_stop(key, self.now(), |spec| {
-                spec.extras_mut().has_spawned_work = true;
-            });
-            // During a drain, the supervisor's task now has a stop command to execute.
-            cell.inbox.wake();
-        }
+    /// Records that this child has spawned a one-shot future.
+    pub(crate) fn note_source_of_work(&mut self, cell: &SupervisorCell, key: ChildKey) {
+        self.machine.change_stop(key, self.now(), |spec| {
+            spec.extras_mut().has_spawned_work = true;
+        });
+        // During a drain, the supervisor's task now has a stop command to execute.
+        cell.inbox.wake();
     }
 
     /// Executes `StopWork`.
