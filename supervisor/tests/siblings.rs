@@ -307,3 +307,61 @@ async fn deleted_sibling_fails_the_start_until_added_again() {
     settle().await;
     assert_eq!(log.take(), "+a called forwarded");
 }
+
+#[tokio::test(start_paused = true)]
+async fn deleted_dependency_of_a_subtree_is_not_retried() {
+    let log = Log::default();
+    let inner = Supervisor::one_for_one("inner").child(caller("store", &Arc::default()));
+    let tree = Supervisor::rest_for_one("app")
+        .children([puppet("store", &log), puppet("first", &log)])
+        .child(Supervisor::one_for_one("outer").child(inner));
+    let tree = tree.start(&system()).await.unwrap();
+    tree.terminate_child("store").await.unwrap();
+    tree.delete_child("store").await.unwrap();
+
+    actor(&tree, "first").kill();
+    settle().await;
+    assert_eq!(tree.count_children().await.unwrap().active, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn path_of_a_dependency_may_lead_through_the_own_supervisor() {
+    let app = |uses| {
+        let log = Log::default();
+        let user = caller(uses, &Arc::default());
+        let children = [puppet("store", &log), user, puppet("later", &log)];
+        Supervisor::one_for_one("app").child(Supervisor::one_for_one("sub").children(children))
+    };
+    app("sub/store").start(&system()).await.unwrap();
+
+    let error = refused(app("sub/later")).await;
+    assert!(matches!(error, SiblingError::StartsLater { .. }), "{error}");
+    let error = refused(app("sub/typo")).await;
+    assert!(matches!(error, SiblingError::Missing { .. }), "{error}");
+    let error = refused(app("sub/caller")).await;
+    assert!(matches!(error, SiblingError::Itself { .. }), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn error_says_that_it_lists_only_the_nearest_names() {
+    let idle = |number| Child::future(format!("c{number}"), std::future::pending::<()>);
+    let app = Supervisor::one_for_one("app").children((0..12).map(idle));
+    let error = refused(app.child(caller("c00", &Arc::default()))).await;
+    assert!(error.to_string().contains("the nearest are"), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn dependency_without_an_address_is_not_reported_as_missing() {
+    let idle = Child::future("idle", std::future::pending::<()>);
+    let sub = Supervisor::one_for_one("sub").child(idle.clone());
+    let app = Supervisor::one_for_one("app").child(idle).child(sub);
+    for name in ["idle", "sub/idle"] {
+        let user = caller(name, &Arc::default());
+        let tree = app.clone().start(&system()).await.unwrap();
+        let added = tree.start_child(user.clone()).await.unwrap_err();
+        let built = refused(app.clone().child(user)).await;
+        for error in [added.to_string(), built.to_string()] {
+            assert!(error.contains("takes no messages"), "{error}");
+        }
+    }
+}

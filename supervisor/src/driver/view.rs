@@ -3,13 +3,11 @@
 use std::sync::{Arc, Weak};
 
 use super::SupervisorCell;
+use super::cell::splits;
 use super::core::Core;
 use crate::error::SiblingError;
 use crate::spec::{Child, Found};
 use crate::tree::Tree;
-
-/// The maximum number of names that an error lists.
-const PRESENT_MAX: usize = 10;
 
 /// The children that a child can use. Names are resolved among its siblings first, and then among
 /// the children of its ancestors.
@@ -74,7 +72,7 @@ impl<'a> View<'a> {
 
     pub(crate) fn find(&self, path: &str) -> Result<Found, SiblingError> {
         match &self.0 {
-            Seen::Built(building, core) => self.find_built(building, core, path),
+            Seen::Built(..) => self.find_built(path),
             Seen::Running(supervisor) => find_running(supervisor, path),
         }
     }
@@ -88,33 +86,20 @@ impl<'a> View<'a> {
         })
     }
 
-    fn find_built(
-        &self,
-        building: &Building<'_>,
-        core: &Core,
-        path: &str,
-    ) -> Result<Found, SiblingError> {
-        let (id, below) = path.split_once('/').unwrap_or((path, ""));
-        let missing = || SiblingError::Missing {
+    fn find_built(&self, path: &str) -> Result<Found, SiblingError> {
+        let mut levels = Vec::new();
+        let mut next = Some(self);
+        while let Some(View(Seen::Built(building, core))) = next {
+            levels.push(Level { building, core });
+            if let Some(found) = find_in_levels(&levels, path, path) {
+                return found;
+            }
+            next = building.above;
+        }
+        Err(SiblingError::Missing {
             name: path.into(),
             present: self.names(),
-        };
-        if let Some(child) = core.find(id) {
-            let found = child.kind.find(below);
-            let is_without_address = found.is_none() && below.is_empty();
-            let itself = || Found::other(Box::new(()), "a child that takes no messages");
-            return found
-                .or_else(|| is_without_address.then(itself))
-                .ok_or_else(missing);
-        }
-        match building.rest.iter().position(|child| **child.id() == *id) {
-            Some(0) => Err(SiblingError::Itself { name: path.into() }),
-            Some(_) => Err(SiblingError::StartsLater { name: path.into() }),
-            None => match building.above.map(|above| above.find(path)) {
-                None | Some(Err(SiblingError::Missing { .. })) => Err(missing()),
-                Some(found) => found,
-            },
-        }
+        })
     }
 
     /// Returns the names that the child can use, nearest first.
@@ -126,18 +111,56 @@ impl<'a> View<'a> {
         let mut names: Vec<_> = children.map(|(_, child)| child.spec().id.clone()).collect();
         names.reverse();
         names.extend(building.above.map(View::names).unwrap_or_default());
-        names.truncate(PRESENT_MAX);
+        names.truncate(SiblingError::PRESENT_MAX);
         names
     }
 }
 
-fn find_running(supervisor: &Arc<SupervisorCell>, path: &str) -> Result<Found, SiblingError> {
-    let mut next = Some(supervisor.clone());
-    while let Some(supervisor) = next {
-        if let Some(found) = supervisor.find_below(path) {
-            return Ok(found);
+/// A supervisor that is being built.
+struct Level<'a> {
+    building: &'a Building<'a>,
+    core: &'a Core,
+}
+
+/// Resolves `path` in the last of `levels`, which lead from a child's supervisor upward. `name` is
+/// the whole path, for errors.
+fn find_in_levels(
+    levels: &[Level<'_>],
+    path: &str,
+    name: &str,
+) -> Option<Result<Found, SiblingError>> {
+    let (level, lower) = levels.split_last()?;
+    splits(path).find_map(|(id, below)| {
+        if let Some(child) = level.core.find(id) {
+            let exists = || {
+                below.is_empty()
+                    || child
+                        .supervisor()
+                        .is_some_and(|cell| cell.locate(below).is_some())
+            };
+            let found = child.kind.find(below);
+            return found.or_else(|| exists().then(without_address)).map(Ok);
         }
-        next = supervisor.above.upgrade();
-    }
-    Err(SiblingError::missing(path))
+
+        let mut rest = level.building.rest.iter();
+        match rest.position(|child| **child.id() == *id)? {
+            // The path leads back down, through an ancestor of the child.
+            0 if !below.is_empty() => find_in_levels(lower, below, name),
+            0 => Some(Err(SiblingError::Itself { name: name.into() })),
+            _ => Some(Err(SiblingError::StartsLater { name: name.into() })),
+        }
+    })
+}
+
+fn find_running(supervisor: &Arc<SupervisorCell>, path: &str) -> Result<Found, SiblingError> {
+    let lineage = || supervisor.clone().lineage();
+    let exists = || lineage().any(|cell| cell.locate(path).is_some());
+    let found = lineage().find_map(|cell| cell.find_below(path));
+    found
+        .or_else(|| exists().then(without_address))
+        .ok_or_else(|| SiblingError::missing(path))
+}
+
+fn without_address() -> Found {
+    Found::other(Box::new(()), "a child that takes no messages")
 }

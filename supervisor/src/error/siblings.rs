@@ -14,7 +14,7 @@ pub enum SiblingError {
     Missing {
         /// The name.
         name: Arc<str>,
-        /// The candidate names, nearest first. It is empty if they are unknown.
+        /// Up to ten candidate names, nearest first. It is empty if they are unknown.
         present: Vec<Arc<str>>,
     },
     /// The dependency starts after the child.
@@ -39,6 +39,9 @@ pub enum SiblingError {
 }
 
 impl SiblingError {
+    /// The maximum number of names that an error lists.
+    pub(crate) const PRESENT_MAX: usize = 10;
+
     pub(crate) fn missing(name: impl Into<Arc<str>>) -> Self {
         let name = name.into();
         let present = Vec::new();
@@ -51,10 +54,11 @@ impl fmt::Display for SiblingError {
         match self {
             SiblingError::Missing { name, present } => {
                 write!(f, "it uses {name:?}, and nothing before it has this name")?;
-                if !present.is_empty() {
-                    write!(f, "; there are {present:?}")?;
+                match present.len() {
+                    0 => Ok(()),
+                    Self::PRESENT_MAX => write!(f, "; the nearest are {present:?}"),
+                    _ => write!(f, "; there are {present:?}"),
                 }
-                Ok(())
             }
 
             SiblingError::StartsLater { name } => {
