@@ -167,3 +167,29 @@ async fn failed_restart_leaves_a_child_waiting_for_its_group() {
         assert!(!effect.contains("lost"), "{effect}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn restart_that_meets_the_failure_of_a_sibling_stays_in_the_group() {
+    let log = Log::default();
+    let failures = Arc::new(Mutex::new(0));
+    let slow = puppet("a", &log).backoff(Backoff::constant(Duration::from_secs(60)));
+    let children = [slow, failing("b", &log, &failures), puppet("c", &log)];
+    let app = Supervisor::one_for_all("app").children(children);
+    let tree = app.start(&system()).await.unwrap();
+    *failures.lock().unwrap() = 1;
+
+    // While `c` stops, the action and then the failure queue up.
+    let busy = Order::Busy(Duration::from_secs(2));
+    actor(&tree, "c").tell(busy).await.unwrap();
+    let restart = tree.system().actions_at("/app/b").remove(0);
+    let fail = async {
+        sleep(Duration::from_secs(1)).await;
+        actor(&tree, "a").tell(Order::Fail).await.unwrap();
+    };
+    let restart = restart.act(ActionOrder::by("eve"));
+    let (_, outcome, ()) = tokio::join!(biased; tree.terminate_child("c"), restart, fail);
+    assert!(outcome.is_err());
+
+    sleep(Duration::from_secs(120)).await;
+    assert_eq!(tree.count_children().await.unwrap().active, 3);
+}

@@ -41,6 +41,12 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 self.handle_request(call, Request::TerminateChild(Target::Key(child)), now);
             }
+            Request::TerminateForRestart(child) => {
+                match self.children.get(child).map(|child| child.status()) {
+                    Some(Status::AwaitingGroup) => self.reply(call, Ok(Answer::Done)),
+                    _ => self.handle_request(call, Request::TerminateAlone(child), now),
+                }
+            }
             Request::RestartChild(target) => match self.find_without_instance(&target) {
                 Ok(child) => {
                     self.activity = Activity::StartForCall {

@@ -118,6 +118,8 @@ pub enum Request<H> {
     /// Like `TerminateChild`, but fails with `Restarting` if that would cancel the restart of the
     /// child's group.
     TerminateAlone(ChildKey),
+    /// Like `TerminateAlone`, but a child that awaits its group keeps its place and its queue.
+    TerminateForRestart(ChildKey),
     /// Starts a child that does not run.
     RestartChild(Target),
     /// Removes the spec of a child that does not run.

@@ -11,6 +11,7 @@ use treewarden_runtime::{Action, Failure, NodeReading};
 
 use super::Tree;
 use crate::driver::SupervisorCell;
+use crate::driver::core::ChildEntry;
 use crate::error::CallError;
 use crate::machine::{ChildKey, ChildRole, Request, Restart, Status};
 
@@ -159,7 +160,7 @@ impl Tree {
         let acting = task::spawn_on(&self.cell.runtime, async move {
             match verb {
                 Verb::Start => drop(tree.restart_child(key).await?),
-                Verb::Stop => tree.terminate_alone(key).await?,
+                Verb::Stop => tree.terminate_alone(Request::TerminateAlone(key)).await?,
                 Verb::StopWithGroup => tree.terminate_child(key).await?,
                 Verb::Restart => tree.restart_alone(key).await?,
             }
@@ -176,16 +177,8 @@ impl Tree {
 
     /// Starts a child, and stops it before that if necessary.
     async fn restart_alone(&self, key: ChildKey) -> Result<(), Failure> {
-        // A stop would take a child that awaits its group out of that group, and discard its queue.
-        match self.restart_child(key).await {
-            Ok(_) => return Ok(()),
-            Err(CallError::Restarting) if self.cell.core.locked().machine.takes_siblings(key) => {
-                return Err(Failure::msg(GROUP_RESTARTS));
-            }
-            Err(CallError::Running | CallError::Restarting) => self.terminate_alone(key).await?,
-            Err(error) => return Err(error.into()),
-        }
-
+        self.terminate_alone(Request::TerminateForRestart(key))
+            .await?;
         match self.restart_child(key).await {
             // A sibling may have failed during the stop, and restarted the group.
             Ok(_) | Err(CallError::Running) => Ok(()),
@@ -195,8 +188,8 @@ impl Tree {
 
     /// Stops a child for an action that has promised to leave its siblings alone. The child may have
     /// failed since the offer.
-    async fn terminate_alone(&self, key: ChildKey) -> Result<(), Failure> {
-        match self.cell.call(Request::TerminateAlone(key)).await {
+    async fn terminate_alone(&self, request: Request<ChildEntry>) -> Result<(), Failure> {
+        match self.cell.call(request).await {
             Ok(_) => Ok(()),
             Err(CallError::Restarting) => Err(Failure::msg(GROUP_RESTARTS)),
             Err(error) => Err(error.into()),
