@@ -7,8 +7,9 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 use treewarden_base::random::Random;
+use treewarden_runtime::Failure;
 use treewarden_supervisor::machine::Strategy;
-use treewarden_supervisor::{AdminError, CallError, Restart, Shutdown, Target, Tree};
+use treewarden_supervisor::{AdminError, CallError, Child, Restart, Shutdown, Target, Tree};
 
 use super::children::{BadStart, Exit, Job, Recipe};
 use super::plan::{Kind, Node, ORDERED, Plan, id_of, parent_of};
@@ -36,7 +37,13 @@ pub(super) enum Operation {
     /// Gives a subtree a specification that differs at most in its settings, its order and one
     /// further child.
     Change(String, Plan),
+    /// Changes a subtree while calls keep it busy.
+    ChangeWhileBusy(String, Plan),
+    /// Shuts a subtree or a pool down, and runs another operation while its work drains.
+    InDrain(String, Box<Operation>),
     ChangeRoot,
+    /// Gives a pool its original specification, whose size may be outdated.
+    ChangePool(&'static str),
     Resize(&'static str, usize),
     Load,
     Outage,
@@ -49,12 +56,14 @@ impl Operation {
         use BadStart::{Declines, Fails, FailsPermanently, Hangs};
         if let Some(pool) = [POOL, PARTITIONS].into_iter().find(|pool| *pool == focus) {
             let worker = format!("{pool}/{}", random.below(5));
-            return match random.below(9) {
+            return match random.below(12) {
                 0 => Self::Kill(pool.into()),
                 1 => Self::Exit(worker, Exit::Failure, None),
                 2 => Self::Spoil(worker, pick(random, &[Fails, Hangs])),
                 3 => Self::Load,
                 4 => Self::ChangeRoot,
+                5..=6 => Self::ChangePool(pool),
+                7 => Self::InDrain(pool.into(), Self::Resize(pool, random.below(6)).into()),
                 _ => Self::Resize(pool, random.below(6)),
             };
         }
@@ -76,7 +85,7 @@ impl Operation {
         let new_path = format!("{focus}/new{}", nodes.len());
         let mut know = |node: Node| nodes.entry(node.path.clone()).or_insert(node).clone();
 
-        match random.below(22) {
+        match random.below(24) {
             0..=3 => Self::Exit(child, Exit::Failure, None),
             4..=5 => Self::Exit(child, Exit::Failure, Some(bad_start)),
             6 => Self::Exit(child, Exit::Normal, None),
@@ -104,6 +113,8 @@ impl Operation {
             17 => Self::Outage,
             18 => Self::Look(focus.into()),
             19 => Self::Change(focus.into(), plan),
+            20 => Self::ChangeWhileBusy(focus.into(), plan),
+            21 => Self::InDrain(focus.into(), Self::Change(focus.into(), plan).into()),
             _ => {
                 let mut changed = Plan {
                     seed: random.next_u64(),
@@ -177,6 +188,34 @@ impl Operation {
                     return accepts_change(changed.err());
                 }
             }
+            Self::ChangeWhileBusy(path, plan) => {
+                let change = Box::pin(Self::Change(path.clone(), plan).run(world.clone()));
+                let change = async {
+                    sleep(SECOND / 10).await;
+                    change.await
+                };
+                return tokio::select! {
+                    biased;
+                    changed = change => changed,
+                    _ = join_all([keep_busy(tree, &path), keep_busy(tree, &path)]) => Ok(()),
+                };
+            }
+            Self::InDrain(path, operation) => {
+                if let Ok(supervisor) = tree.supervisor(&path) {
+                    supervisor.spawn_once("work", sleep(SECOND));
+                    let during = async {
+                        sleep(SECOND / 10).await;
+                        Box::pin(operation.run(world.clone())).await
+                    };
+                    return tokio::join!(biased; supervisor.shutdown(), during).1;
+                }
+            }
+            Self::ChangePool(pool) => {
+                if let Ok(supervisor) = tree.supervisor(pool) {
+                    let changed = supervisor.change(world.pools[pool].clone()).await;
+                    return accepts_change(changed.err());
+                }
+            }
             Self::ChangeRoot => return accepts_change(tree.change(world.root.clone()).await.err()),
             Self::Resize(pool, size) => {
                 world.note(|facts| facts.of(pool).resizes.push(None));
@@ -214,6 +253,18 @@ impl Operation {
         }
         Ok(())
     }
+}
+
+/// Keeps a supervisor busy with slow starts that fail, and therefore add no child.
+async fn keep_busy(tree: &Tree, path: &str) {
+    let slow = Child::task("slow", |cx| async move {
+        let _not_ready = cx;
+        sleep(SECOND / 2).await;
+        Err(Failure::msg("no connection"))
+    });
+    while let Ok(supervisor) = tree.supervisor(path)
+        && let Err(AdminError::StartFailed(_)) = supervisor.start_child(slow.clone()).await
+    {}
 }
 
 fn accepts_change(error: Option<CallError>) -> Result<(), Fault> {
