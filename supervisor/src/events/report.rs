@@ -150,7 +150,7 @@ pub struct ShutdownReport {
     /// The children that did not get their shutdown time, so that their work may be lost. Each was
     /// waiting for its restart, or was dropped because of a failure or a kill.
     pub unfinished: Vec<Arc<str>>,
-    /// Whether the supervisor itself gave up. With `Escalation::Shutdown`, `reason` does not show it.
+    /// Whether the supervisor itself gave up. With `Escalation::Shutdown`, `reason` is orderly.
     pub(crate) has_given_up: bool,
 }
 

@@ -69,8 +69,8 @@ pub(crate) fn begins(tree: &Tree) {
 /// - **On a second signal**, everything is killed. The exit code is 1.
 /// - **If the tree exits on its own**, the exit code is 1 if it gave up, crashed or was killed,
 ///   and 0 otherwise.
-/// - **If another tree of `start` fails** after `start` has returned, the program keeps running, and
-///   its exit code is 1 in the end.
+/// - **If another tree of `start` fails** after `start` has returned, the program keeps running,
+///   and its exit code is 1 in the end.
 ///
 /// A cluster node leaves its cluster after the trees have stopped, and keeps running until then even
 /// if the program drops it. That applies to each node that `start` starts, and to those that the

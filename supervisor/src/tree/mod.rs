@@ -233,8 +233,8 @@ impl Tree {
     ///   [`restart_child`](Self::restart_child).
     /// - Children that `supervisor` does not list are unchanged, and are ordered last. After a
     ///   restart of the supervisor itself, only the children of `supervisor` exist.
-    /// - A [pool](crate::Pool) and [partitions](crate::PartitionSupervisor) keep their current size,
-    ///   which only a resize changes. Later resizes keep the new settings and use the new factory.
+    /// - A [pool](crate::Pool) and [partitions](crate::PartitionSupervisor) keep their size, which
+    ///   only a resize changes. Later resizes keep the new settings and use the new factory.
     ///
     /// The ID of `supervisor` is ignored. For a dynamic supervisor, the list of children applies
     /// from its own next restart. Siblings that wait for the backoff of a group start at once if the

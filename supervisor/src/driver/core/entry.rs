@@ -99,7 +99,8 @@ impl ChildEntry {
     /// Passes changed policies to the running incarnation.
     pub(super) fn reconfigure(&mut self, spec: &ChildSpec) {
         if let Err(panic) = contain(|| self.kind.configure(spec.restart, spec.shutdown)) {
-            tracing::error!(path = %self.path(), %panic, "a method of a custom child kind panicked");
+            let path = self.path();
+            tracing::error!(%path, %panic, "a method of a custom child kind panicked");
         }
     }
 
