@@ -182,7 +182,9 @@ use proc_macro::TokenStream;
 ///
 /// A bound that names an omitted parameter is omitted too. If a message contains a `Vec<J>`, write
 /// `J: Send + 'static` even if such a bound implies it. An associated type such as `I::Item` uses
-/// the parameters of its bound, such as the `T` of `I: Iterator<Item = T>`.
+/// the parameters of its bound, such as the `T` of `I: Iterator<Item = T>`. The macro cannot see
+/// which trait defines it. If `I` has further bounds, other than common ones such as `Clone` or
+/// `Display`, write `T` instead of `I::Item`.
 ///
 /// A parameter that is used only by methods with a `cfg` attribute needs one of them in every
 /// configuration, because the enum cannot have an unused parameter.

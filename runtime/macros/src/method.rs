@@ -304,11 +304,7 @@ fn check_receiver(signature: &Signature, errors: &mut Errors) {
     match signature.receiver() {
         None => errors.at(&signature.ident, lent),
         Some(receiver) => {
-            let is_lent = match &*receiver.ty {
-                Type::Reference(reference) => names_last(&reference.elem, "Self"),
-                _ => false,
-            };
-            if !is_lent {
+            if !behind_reference(&receiver.ty).is_some_and(|ty| names_last(ty, "Self")) {
                 errors.at(receiver, lent);
             }
         }
@@ -398,10 +394,10 @@ fn returned_answer(
     let unit = syn::parse_quote!(());
     let returned = returned(&signature.output);
     let ty = returned.unwrap_or(&unit);
-    must_be_owned(ty, errors);
 
     // Without `fails`, even a `Result` is sent to the caller as it is.
     if !fails {
+        must_be_owned(ty, errors);
         return Some((Answer::Returned(without_self(ty, actor)), None));
     }
 
@@ -416,6 +412,8 @@ fn returned_answer(
         return None;
     };
 
+    // The error is never in a message, so it can have any type.
+    must_be_owned(answer, errors);
     let answer = Answer::Returned(without_self(answer, actor));
     let fails = Fails {
         at: ty.span(),

@@ -17,6 +17,7 @@ use syn::{
 use crate::{
     arguments::{facade, key, read_list, set, text, unknown, value},
     errors::Errors,
+    types::bare,
 };
 
 const KNOWN: &str = "the arguments of `stored` are `name = \"order\"`, `version = 2`, \
@@ -223,7 +224,7 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
 
     // A version that is listed with this type itself needs no conversion. It is decoded like the
     // current version.
-    let is_self = |ty: &Type| matches!(ty, Type::Path(it) if it.path.is_ident("Self") || it.path.is_ident(&item.ident));
+    let is_self = |ty: &Type| matches!(bare(ty), Type::Path(it) if it.path.is_ident("Self") || it.path.is_ident(&item.ident));
     let converted = arguments.from.iter().filter(|other| !is_self(&other.ty));
     let converted_versions = converted.clone().map(|other| other.version);
     // `drops` lists the stored fields that are ignored on purpose. Decoding logs a warning for any

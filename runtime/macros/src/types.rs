@@ -4,11 +4,10 @@
 use std::mem;
 
 use proc_macro2::{TokenStream, TokenTree};
-use quote::{ToTokens, quote};
 use syn::{
-    Expr, ExprPath, GenericArgument, GenericParam, Generics, Ident, Lifetime, PathArguments,
-    PredicateType, ReturnType, TraitBound, Type, TypeBareFn, TypeImplTrait, TypeInfer, TypeParam,
-    TypeParamBound, TypePath, TypeReference, WherePredicate,
+    Expr, ExprPath, GenericArgument, GenericParam, Generics, Ident, Lifetime, Macro, Path,
+    PathArguments, PredicateType, QSelf, ReturnType, TraitBound, Type, TypeBareFn, TypeImplTrait,
+    TypeInfer, TypeParam, TypeParamBound, TypePath, TypeReference, WherePredicate,
     punctuated::Punctuated,
     visit::{self, Visit},
     visit_mut::{self, VisitMut},
@@ -17,8 +16,32 @@ use syn::{
 use crate::errors::Errors;
 
 /// Common bounds that cannot be the source of an associated type.
-const WITHOUT_ASSOCIATED_TYPES: [&str; 8] = [
-    "Clone", "Copy", "Debug", "Default", "Send", "Sized", "Sync", "Unpin",
+const WITHOUT_ASSOCIATED_TYPES: &[&str] = &[
+    "Any",
+    "AsMut",
+    "AsRef",
+    "Borrow",
+    "Clone",
+    "Copy",
+    "Debug",
+    "Default",
+    "DeserializeOwned",
+    "Display",
+    "Eq",
+    "Error",
+    "From",
+    "Hash",
+    "Into",
+    "Ord",
+    "PartialEq",
+    "PartialOrd",
+    "RefUnwindSafe",
+    "Send",
+    "Serialize",
+    "Sized",
+    "Sync",
+    "Unpin",
+    "UnwindSafe",
 ];
 
 /// Strips parentheses, and the invisible group that `macro_rules` puts around a type.
@@ -26,6 +49,15 @@ pub(crate) fn bare(ty: &Type) -> &Type {
     match ty {
         Type::Group(group) => bare(&group.elem),
         Type::Paren(paren) => bare(&paren.elem),
+        _ => ty,
+    }
+}
+
+/// Like [`bare`], for a type that is rewritten.
+pub(crate) fn bare_mut(ty: &mut Type) -> &mut Type {
+    match ty {
+        Type::Group(group) => bare_mut(&mut group.elem),
+        Type::Paren(paren) => bare_mut(&mut paren.elem),
         _ => ty,
     }
 }
@@ -195,36 +227,47 @@ pub(crate) fn generics_of<'a>(
     generics: &Generics,
     types: impl Iterator<Item = &'a Type>,
 ) -> Generics {
-    let types: Vec<_> = types.collect();
-    let mut used = quote!(#(#types)*);
+    let mut in_types = Mentions::default();
+    types.for_each(|ty| in_types.visit_type(ty));
+    let mut used = in_types.clone();
     for param in generics.type_params() {
-        if types.iter().any(|ty| projects(ty, &param.ident)) {
-            used.extend(defining_bounds(generics, param, quote!(#(#types)*)));
+        if in_types.projected.contains(&param.ident) {
+            let defining = defining_bounds(generics, param, &in_types);
+            defining.into_iter().for_each(|path| used.visit_path(path));
         }
     }
 
-    let unused: Vec<_> = generics
-        .params
-        .iter()
-        .filter(|param| !names(used.clone(), name(param)))
-        .map(|param| name(param).clone())
+    let params = generics.params.iter().map(name);
+    let unused: Vec<_> = params.filter(|name| !used.names.contains(name)).collect();
+
+    // A parameter loses its associated types together with the bounds that define them.
+    let undefined: Vec<_> = generics
+        .type_params()
+        .filter(|param| !defining_bounds(generics, param, &used).is_empty())
+        .map(|param| &param.ident)
         .collect();
-    let is_out_of_scope = |tokens: TokenStream| {
-        let mut unused = unused.iter();
-        names(tokens.clone(), "Self") || unused.any(|other| names(tokens.clone(), other))
+    let is_out_of_scope = |mentions: Mentions| {
+        let Mentions { names, projected } = mentions;
+        names
+            .iter()
+            .any(|name| name == "Self" || unused.contains(&name))
+            || projected.iter().any(|name| undefined.contains(&name))
+    };
+    let is_kept = |bound: &mut TypeParamBound| {
+        !is_out_of_scope(Mentions::of(|it| it.visit_type_param_bound(bound)))
     };
 
     // The compiler rejects a type that has an unused parameter.
     let mut kept = generics.clone();
     kept.params = mem::take(&mut kept.params)
         .into_iter()
-        .filter(|param| !unused.contains(name(param)))
+        .filter(|param| !unused.contains(&name(param)))
         .collect();
 
     // Bounds cannot refer to a removed parameter, or to `Self`, which is now a different type.
     for param in &mut kept.params {
         if let GenericParam::Type(param) = param {
-            retain(&mut param.bounds, |bound| !is_out_of_scope(quote!(#bound)));
+            retain(&mut param.bounds, is_kept);
         }
     }
     if let Some(clause) = &mut kept.where_clause {
@@ -232,8 +275,8 @@ pub(crate) fn generics_of<'a>(
             WherePredicate::Type(PredicateType {
                 bounded_ty, bounds, ..
             }) => {
-                retain(bounds, |bound| !is_out_of_scope(quote!(#bound)));
-                !bounds.is_empty() && !is_out_of_scope(quote!(#bounded_ty))
+                retain(bounds, is_kept);
+                !bounds.is_empty() && !is_out_of_scope(Mentions::of(|it| it.visit_type(bounded_ty)))
             }
             // The only other kind of predicate bounds a lifetime, and an actor has no lifetimes.
             _ => false,
@@ -242,39 +285,75 @@ pub(crate) fn generics_of<'a>(
     kept
 }
 
-/// Returns whether `ty` names an associated type of `param` without its trait, as in `I::Item`.
-fn projects(ty: &Type, param: &Ident) -> bool {
-    struct Search<'a> {
-        param: &'a Ident,
-        is_found: bool,
+/// The identifiers in a type or a bound that can refer to a generic parameter.
+#[derive(Clone, Default)]
+struct Mentions {
+    /// Lifetimes and the first segments of paths. The `Error` of `io::Error` is not among them.
+    names: Vec<Ident>,
+    /// The `I` of `I::Item` and of `<I as Iterator>::Item`.
+    projected: Vec<Ident>,
+}
+
+impl Mentions {
+    fn of(visit: impl FnOnce(&mut Self)) -> Self {
+        let mut mentions = Self::default();
+        visit(&mut mentions);
+        mentions
     }
 
-    impl Visit<'_> for Search<'_> {
-        fn visit_type_path(&mut self, ty: &TypePath) {
-            let segments = &ty.path.segments;
-            self.is_found |= segments.len() > 1 && segments[0].ident == *self.param;
-            visit::visit_type_path(self, ty);
+    /// Adds every identifier, because the meaning of a macro's input is unknown.
+    fn add_tokens(&mut self, tokens: TokenStream) {
+        for token in tokens {
+            match token {
+                TokenTree::Ident(ident) => self.names.push(ident),
+                TokenTree::Group(group) => self.add_tokens(group.stream()),
+                TokenTree::Punct(_) | TokenTree::Literal(_) => {}
+            }
         }
     }
+}
 
-    let mut search = Search {
-        param,
-        is_found: false,
-    };
-    search.visit_type(ty);
-    search.is_found
+impl Visit<'_> for Mentions {
+    fn visit_path(&mut self, path: &Path) {
+        if let (None, Some(first)) = (path.leading_colon, path.segments.first()) {
+            self.names.push(first.ident.clone());
+            if path.segments.len() > 1 {
+                self.projected.push(first.ident.clone());
+            }
+        }
+        visit::visit_path(self, path);
+    }
+
+    fn visit_qself(&mut self, qself: &QSelf) {
+        if let Type::Path(ty) = bare(&qself.ty) {
+            self.projected.extend(ty.path.get_ident().cloned());
+        }
+        visit::visit_qself(self, qself);
+    }
+
+    fn visit_lifetime(&mut self, lifetime: &Lifetime) {
+        self.names.push(lifetime.ident.clone());
+    }
+
+    fn visit_macro(&mut self, call: &Macro) {
+        self.add_tokens(call.tokens.clone());
+    }
 }
 
 /// Returns the bounds of `param` that can define its associated types, so that their parameters are
-/// kept too. Returns none if one of them needs only the parameters in `types`.
-fn defining_bounds(generics: &Generics, param: &TypeParam, types: TokenStream) -> TokenStream {
+/// kept too. Returns none if one of them needs only the parameters in `known`.
+fn defining_bounds<'a>(
+    generics: &'a Generics,
+    param: &'a TypeParam,
+    known: &Mentions,
+) -> Vec<&'a Path> {
     let predicates = generics.where_clause.iter().flat_map(|it| &it.predicates);
     let in_clause = predicates.filter_map(|predicate| match predicate {
         WherePredicate::Type(it) if is_param(&it.bounded_ty, &param.ident) => Some(&it.bounds),
         _ => None,
     });
 
-    let mut defining = TokenStream::new();
+    let mut defining = Vec::new();
     for bound in param.bounds.iter().chain(in_clause.flatten()) {
         let TypeParamBound::Trait(TraitBound { path, .. }) = bound else {
             continue;
@@ -284,11 +363,12 @@ fn defining_bounds(generics: &Generics, param: &TypeParam, types: TokenStream) -
             continue;
         }
 
+        let needed = Mentions::of(|it| it.visit_path(path));
         let mut params = generics.params.iter().map(name);
-        if params.all(|other| !names(quote!(#path), other) || names(types.clone(), other)) {
-            return TokenStream::new();
+        if params.all(|other| !needed.names.contains(other) || known.names.contains(other)) {
+            return Vec::new();
         }
-        path.to_tokens(&mut defining);
+        defining.push(path);
     }
     defining
 }
@@ -323,20 +403,9 @@ fn name(param: &GenericParam) -> &Ident {
     }
 }
 
-/// Returns whether the identifier `wanted` occurs in `tokens`.
-fn names<W: ?Sized>(tokens: TokenStream, wanted: &W) -> bool
-where
-    Ident: PartialEq<W>,
-{
-    tokens.into_iter().any(|token| match token {
-        TokenTree::Ident(ident) => ident == *wanted,
-        TokenTree::Group(group) => names(group.stream(), wanted),
-        _ => false,
-    })
-}
-
 #[cfg(test)]
 mod tests {
+    use quote::{ToTokens, quote};
     use syn::{ItemImpl, parse_quote};
 
     use super::*;

@@ -661,6 +661,99 @@ async fn messages_can_rely_on_bounds_with_other_parameters() {
     assert_eq!(source.pull().await, Ok(Some(5)));
 }
 
+mod unusual_signatures {
+    //! Tests signatures whose generics or types are only partly those of a message.
+
+    use std::{error::Error, fmt::Display, io, marker::PhantomData};
+
+    pub(crate) struct Source<I>(pub(crate) I);
+
+    #[treewarden::actor]
+    impl<I, T> Source<I>
+    where
+        I: Iterator<Item = T> + Display + Send + 'static,
+        T: Send + 'static,
+    {
+        #[ask]
+        pub(crate) fn pull(&mut self) -> Option<I::Item> {
+            self.0.next()
+        }
+    }
+
+    pub(crate) struct Qualified<I>(pub(crate) I);
+
+    #[treewarden::actor]
+    impl<I: Iterator<Item = T> + Send + 'static, T: Send + 'static> Qualified<I> {
+        #[ask]
+        pub(crate) fn pull(&mut self) -> Option<<I as Iterator>::Item> {
+            self.0.next()
+        }
+    }
+
+    pub(crate) struct Printer<I>(pub(crate) PhantomData<I>);
+
+    #[treewarden::actor]
+    impl<I, T> Printer<I>
+    where
+        I: Iterator<Item = T> + Send + 'static,
+        I::Item: Display,
+        String: From<<I as Iterator>::Item>,
+    {
+        #[ask]
+        pub(crate) fn print(&self, items: I) -> String {
+            items.map(|item| item.to_string()).collect()
+        }
+    }
+
+    pub(crate) struct Namesake<Error, Item>(pub(crate) PhantomData<(Error, Item)>);
+
+    #[treewarden::actor]
+    impl<Error: Send + 'static, Item: Send + 'static> Namesake<Error, Item> {
+        #[ask]
+        pub(crate) fn read(&self) -> Result<Box<dyn Iterator<Item = u8> + Send>, io::Error> {
+            Ok(Box::new(0..3))
+        }
+    }
+
+    pub(crate) struct Parser;
+
+    macro_rules! parser {
+        ($this:ty) => {
+            #[treewarden::actor]
+            impl Parser {
+                #[ask(fails)]
+                pub(crate) fn parse(
+                    self: $this,
+                    text: String,
+                ) -> Result<u8, impl Error + Send + Sync + use<>> {
+                    text.parse()
+                }
+            }
+        };
+    }
+    parser!(&Self);
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_types_in_a_message_shape_the_client() {
+    use std::marker::PhantomData;
+
+    use unusual_signatures::*;
+
+    let system = System::new("test");
+    let source = SourceClient::from(system.spawn(Source('a'.to_uppercase())));
+    assert_eq!(source.pull().await, Ok(Some('A')));
+    let qualified = QualifiedClient::from(system.spawn(Qualified(5..9)));
+    assert_eq!(qualified.pull().await, Ok(Some(5)));
+    let printer: PrinterClient<_> = system.spawn(Printer(PhantomData)).into();
+    assert_eq!(printer.print('a'..='c').await.unwrap(), "abc");
+
+    let namesake: NamesakeClient = system.spawn(Namesake::<(), ()>(PhantomData)).into();
+    assert_eq!(namesake.read().await.unwrap().unwrap().count(), 3);
+    let parser = ParserClient::from(system.spawn(Parser));
+    assert_eq!(parser.parse("7".to_owned()).await, Ok(7));
+}
+
 /// Its context and its hook exist only in another configuration.
 struct Quiet;
 

@@ -5,13 +5,19 @@ use quote::{quote, quote_spanned};
 use syn::{FnArg, ImplItem, Type, TypePath, parse_quote_spanned, spanned::Spanned, visit::Visit};
 
 use super::Entity;
-use crate::{errors::Errors, expand::selected, method::names_last, types::last_segment};
+use crate::{
+    errors::Errors,
+    expand::selected,
+    method::names_last,
+    types::{bare, bare_mut, last_segment},
+};
 
 impl Entity {
     /// Makes each parameter's `Context<Self>` the context of an entity, even if the module has
     /// imported that of an actor or of `anyhow`. Returns items that keep the import in use.
     pub(super) fn qualify_contexts(&mut self) -> TokenStream {
         let krate = self.facade();
+        let entity = self.ident.to_string();
         let mut uses = TokenStream::new();
         for item in &mut self.block.items {
             let ImplItem::Fn(method) = item else { continue };
@@ -25,12 +31,12 @@ impl Entity {
             for input in &mut method.sig.inputs {
                 // Only the unqualified name is rewritten. A longer path states which type is meant.
                 if let FnArg::Typed(input) = input
-                    && let Type::Reference(reference) = &mut *input.ty
-                    && matches!(&*reference.elem, Type::Path(ty) if ty.path.segments.len() == 1)
+                    && let Type::Reference(reference) = bare_mut(&mut input.ty)
+                    && matches!(bare(&reference.elem), Type::Path(ty) if ty.path.segments.len() == 1)
                     && let Some((name, arguments)) = last_segment(&reference.elem)
                     && let [this] = *arguments
                     && name == "Context"
-                    && names_last(this, "Self")
+                    && (names_last(this, "Self") || names_last(this, &entity))
                 {
                     // The rewrite may remove the last use of the user's import. This item uses it
                     // again under the same `cfg`s, so that the compiler does not report it as
@@ -87,7 +93,7 @@ pub(super) struct OpaqueErrors<'a>(pub(super) &'a mut Errors);
 
 impl Visit<'_> for OpaqueErrors<'_> {
     fn visit_type(&mut self, ty: &Type) {
-        if let Type::Path(TypePath { path, .. }) = ty
+        if let Type::Path(TypePath { path, .. }) = bare(ty)
             && (path.segments.first()).is_some_and(|s| s.ident == "anyhow" || s.ident == "eyre")
             && last_segment(ty).is_some_and(|(_, arguments)| arguments.len() < 2)
         {

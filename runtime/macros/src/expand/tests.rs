@@ -1,7 +1,7 @@
 //! Checks that the expansions in the documentation match the generated code.
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
-use quote::ToTokens;
+use quote::{ToTokens, quote};
 use syn::ItemImpl;
 
 /// Flattens the tokens into a list, without trailing commas.
@@ -82,4 +82,27 @@ fn entity_in_the_docs_is_what_is_generated() {
     }
     let by_hand = include_str!("../written/entity_output.rs").parse().unwrap();
     assert_eq!(generated, lines(by_hand).join("\n"));
+}
+
+#[test]
+fn entity_sees_through_the_types_that_macro_rules_passes() {
+    let passed = |ty: TokenStream| proc_macro2::Group::new(Delimiter::None, ty);
+    let reference = passed(quote!(&mut Context<Self>));
+    let context = passed(quote!(Context<Self>));
+    let opaque = passed(quote!(anyhow::Result<u8>));
+    let expand = |method: TokenStream| {
+        let arguments = quote!(name = "order", key = String);
+        crate::entity::expand(arguments, quote!(impl Order { #method })).to_string()
+    };
+
+    for ty in [
+        quote!(#reference),
+        quote!(&mut #context),
+        quote!(&Context<Order>),
+    ] {
+        let generated = expand(quote!(pub fn pay(&self, cx: #ty) {}));
+        assert!(generated.contains("use Context as _"), "{ty}");
+    }
+    let generated = expand(quote!(pub fn pay(&self) -> #opaque {}));
+    assert!(generated.contains("this error type cannot be encoded"));
 }
