@@ -91,6 +91,7 @@ impl<K: Clone + Eq + Hash, P: Policy> Keyed<K, P> {
         {
             let mut table = table.locked();
             table.expire(config.idle_timeout, now, &mut removed);
+            removed.extend(table.expire_key(key, config.idle_timeout, now));
             if let Some(policy) = table.touch(key, now) {
                 return policy.clone();
             }
@@ -162,6 +163,19 @@ impl<K: Clone + Eq + Hash, P: Policy> Table<K, P> {
                 removed.extend(self.remove(turn));
             }
         }
+    }
+
+    /// Removes `key` if it has expired. [`expire`](Self::expire) may stop before it reaches it.
+    fn expire_key<Q>(&mut self, key: &Q, idle_timeout: Duration, now: Instant) -> Option<Arc<P>>
+    where
+        K: Borrow<Q>,
+        Q: Eq + Hash + ?Sized,
+    {
+        let entry = self.by_key.get(key)?;
+        if now.saturating_duration_since(entry.used_at) < idle_timeout || entry.is_in_use(now) {
+            return None;
+        }
+        self.remove(entry.turn)
     }
 
     /// Removes one key to make room for another, and returns its policy.

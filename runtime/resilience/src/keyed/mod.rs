@@ -5,7 +5,10 @@
 //!
 //! **Rules.**
 //! - A key expires when it was not used for the idle timeout, unless its policy is
-//!   [busy](Policy::is_busy) or a caller still holds it. Expiry therefore never lifts a limit.
+//!   [busy](Policy::is_busy) or a caller still holds it. Expiry therefore never frees a permit or
+//!   closes a breaker. An open breaker that gets no more calls stays until it is evicted.
+//! - An expired key starts with a new policy. It loses the limit that a limiter has learned, and
+//!   any setting that was changed at run time. Set lasting limits in [`KeyedConfig::build_with`].
 //! - A new key is never rejected. At the maximum, it evicts the least recently used key that is not
 //!   busy. If the 16 oldest keys are all busy, it evicts the oldest one. An evicted key starts with
 //!   a new policy, so choose a maximum above the number of active keys, and monitor `evicted`.

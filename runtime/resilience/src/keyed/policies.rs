@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use crate::ConfigError;
-use crate::breaker::{Breaker, BreakerConfig};
+use crate::breaker::{Breaker, BreakerConfig, State};
 use crate::budget::{Budget, BudgetConfig};
 use crate::bulkhead::{Bulkhead, BulkheadConfig};
 #[cfg(feature = "tokio")]
@@ -11,13 +11,13 @@ use crate::dependency::{Dependency, DependencyConfig};
 use crate::fallback::{LastGood, LastGoodConfig};
 use crate::limiter::{Limiter, LimiterConfig};
 use crate::rate::{Rate, RateConfig};
-use crate::status::{Describe, Passage};
 use crate::throttle::{Throttle, ThrottleConfig};
 
 /// A policy that a [`Keyed`](super::Keyed) can hold.
 pub trait Policy: Send + Sync + 'static {
-    /// Returns whether a new policy would admit calls that this one must not, because it has calls
-    /// in flight, permits to replenish or an open breaker. It is called under a lock.
+    /// Returns whether a new policy cannot replace this one, because it has calls in flight,
+    /// permits to replenish or a breaker that is open, half-open or forced. It is called under a
+    /// lock.
     fn is_busy(&self, now: Instant) -> bool;
 }
 
@@ -50,8 +50,8 @@ impl Policy for Limiter {
 }
 
 impl Policy for Breaker {
-    fn is_busy(&self, now: Instant) -> bool {
-        self.status(now).passage == Passage::Blocked
+    fn is_busy(&self, _: Instant) -> bool {
+        self.state() != State::Closed
     }
 }
 

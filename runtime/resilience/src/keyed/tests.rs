@@ -55,6 +55,39 @@ fn expiry_never_lifts_a_limit() {
 }
 
 #[test]
+fn only_a_closed_breaker_expires() {
+    let breaker = BreakerConfig::default().min_calls(1);
+    let breakers: Keyed<u8, Breaker> = config(10).build(breaker).unwrap();
+    let now = Instant::now();
+    let later = now + secs(600);
+    breakers.get(&1, now).try_acquire(now).unwrap().failure(now);
+    breakers.get(&2, now).force_closed(now);
+    let closed = Arc::downgrade(&breakers.get(&3, now));
+
+    assert_eq!(breakers.get(&1, later).state(), State::Open);
+    assert_eq!(breakers.get(&2, later).state(), State::ForcedClosed);
+    assert!(closed.upgrade().is_none());
+
+    drop(breakers.get(&1, later).try_acquire(later).unwrap());
+    assert_eq!(breakers.get(&1, later + secs(600)).state(), State::HalfOpen);
+}
+
+#[test]
+fn expired_key_behind_many_others_gets_a_new_policy() {
+    let keyed = bulkheads(100);
+    let now = Instant::now();
+    let policies: Vec<_> = (0..99)
+        .map(|key| Arc::downgrade(&keyed.get(&key, now)))
+        .collect();
+    let _permit = keyed.get(&99, now).try_acquire(0).unwrap();
+
+    let later = now + secs(60);
+    keyed.get(&98, later);
+    assert!(policies[98].upgrade().is_none());
+    assert!(keyed.get(&99, later).try_acquire(0).is_err());
+}
+
+#[test]
 fn new_key_evicts_the_oldest_key_that_is_not_busy() {
     let keyed = bulkheads(3);
     let now = Instant::now();
