@@ -97,6 +97,7 @@ impl Rate {
     /// times the original rate.
     ///
     /// The burst is unchanged. Waiting callers keep their order, and are admitted at the new rate.
+    /// A caller whose turn no longer comes within its `wait_max` fails at the end of that time.
     ///
     /// # Errors
     ///

@@ -541,6 +541,25 @@ async fn raising_the_rate_admits_waiters_sooner_and_in_order() {
     assert_eq!(rate.per_second(), 0.5);
 }
 
+#[tokio::test(start_paused = true)]
+async fn lowering_the_rate_keeps_no_caller_beyond_its_wait_max() {
+    let rate = RateConfig::new(1, secs(1)).build().unwrap();
+    let now = || tokio::time::Instant::now().into_std();
+    let begun = now();
+    rate.try_acquire(1, begun).unwrap();
+    let wait = async |wait_max| {
+        let acquired = rate.acquire(1, wait_max).await;
+        (acquired.is_ok(), now() - begun)
+    };
+    let lower = async { rate.set_per_second(0.125, now()).unwrap() };
+
+    // The second caller takes the turn of the first one, which is just within its own limit.
+    let (first, second, ()) = tokio::join!(biased; wait(secs(2)), wait(secs(8)), lower);
+    assert_eq!(first, (false, secs(2)));
+    assert_eq!(second, (true, secs(8)));
+    assert_eq!((rate.refused(), rate.waiting()), (1, 0));
+}
+
 /// A thread can read the clock before another one, and reach the rate limit after it.
 #[test]
 fn earlier_now_counts_as_no_time_having_passed() {
