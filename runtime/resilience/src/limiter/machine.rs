@@ -43,9 +43,11 @@ struct Learning {
     limit: f64,
     baseline: Baseline,
     sample: Sample,
-    /// Calls that started earlier ran under another limit and are ignored. `None` until the first
-    /// call.
+    /// Calls that started earlier ran under another limit and are ignored, except for the overloads
+    /// that AIMD has not reacted to. `None` until the first call.
     window_began: Option<Instant>,
+    /// The end of the last window that had an overloaded call.
+    overloaded_at: Option<Instant>,
     /// The total number of refused calls when the window began.
     refused_before: u64,
     /// During a measurement, the time of the first refusal since the last response.
@@ -92,6 +94,7 @@ impl Limiter {
                 baseline,
                 sample: Sample::default(),
                 window_began: None,
+                overloaded_at: None,
                 refused_before: 0,
                 unanswered_since: None,
             }),
@@ -212,10 +215,14 @@ impl Limiter {
             _ => false,
         };
 
-        // A call that began before this window was admitted under an earlier limit.
+        // A call that began before this window was admitted under an earlier limit. A timeout lasts
+        // many windows, so AIMD counts it unless the limit has fallen since the call began.
         let mut learning = self.0.learning.locked();
         let window_began = *learning.window_began.get_or_insert(call.began);
-        if call.began < window_began {
+        let is_new_overload = (overloaded || too_slow)
+            && matches!(config.algorithm, Algorithm::Aimd { .. })
+            && learning.overloaded_at.is_none_or(|at| call.began >= at);
+        if call.began < window_began && !is_new_overload {
             return;
         }
 
@@ -253,6 +260,9 @@ impl Limiter {
         *limit = next.clamp(lowest, highest);
         self.publish(&learning);
 
+        if learning.sample.overloaded > 0 {
+            learning.overloaded_at = Some(now);
+        }
         learning.sample = Sample::default();
         learning.window_began = Some(now);
     }

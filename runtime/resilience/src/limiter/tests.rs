@@ -203,11 +203,22 @@ fn class_with_a_smaller_share_is_rejected_first() {
 }
 
 #[test]
-fn call_from_an_earlier_window_is_ignored() {
+fn overload_that_outlasts_its_window_lowers_the_limit() {
+    let limiter = aimd().build().unwrap();
+    let mut now = Instant::now();
+    let timed_out = limiter.try_acquire(now).unwrap();
+    assert_eq!(window(&limiter, ".", &mut now), 11);
+    now += ms(50);
+    timed_out.overloaded(now);
+    assert_eq!(limiter.limit(), 9);
+}
+
+#[test]
+fn call_from_before_the_last_decrease_is_ignored() {
     let limiter = aimd().build().unwrap();
     let mut now = Instant::now();
     let old = limiter.try_acquire(now).unwrap();
-    window(&limiter, ".", &mut now);
+    window(&limiter, "x", &mut now);
     let limit = limiter.limit();
     now += ms(50);
     old.overloaded(now);
