@@ -80,6 +80,9 @@ impl<E: fmt::Display> fmt::Display for NoAnswer<E> {
         }
         f.write_str(if self.maybe_handled {
             "; it may have been handled nevertheless"
+        } else if self.reason == Reason::Failed {
+            // The error may be a permanent one, which the receiver's handler has returned.
+            "; the request was rejected or not delivered"
         } else {
             "; nothing was done"
         })

@@ -16,11 +16,16 @@ enum Event<R> {
 }
 
 impl Hedge {
-    /// Starts attempts, numbered from 1, and returns the first success, or the last error when all
-    /// have failed. Another attempt may have been handled, even if the last one to fail was not.
+    /// Starts attempts, numbered from 1, and returns the first success.
     ///
     /// Cancel safety: dropping this future drops all attempts. The first success drops the other
     /// attempts.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the attempt that failed last, and drops the other errors. Another
+    /// attempt may have been handled, even if that one was not. So once `attempt` was invoked with
+    /// a number above 1, the error does not show that the operation had no effect.
     pub async fn run<T, E, F>(
         &self,
         idempotency: Idempotency,

@@ -303,6 +303,26 @@ async fn rejected_retry_returns_the_error_of_the_attempt_before() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn permanent_error_does_not_claim_that_nothing_was_done() {
+    let bank = bank();
+    let charge = async || {
+        let declined = || ready(Err::<(), _>("card declined"));
+        let failed = bank.call(Idempotency::No, |_| Class::Permanent, declined);
+        failed.await.unwrap_err().to_string()
+    };
+    assert_eq!(
+        charge().await,
+        "card declined; the request was rejected or not delivered"
+    );
+
+    bank.breaker().force_open(Instant::now().into_std());
+    assert_eq!(
+        charge().await,
+        "not called, because the circuit breaker is open; nothing was done"
+    );
+}
+
+#[tokio::test(start_paused = true)]
 async fn quiet_client_is_not_throttled_and_waits_as_it_was_asked() {
     let bank = bank();
     for _ in 0..20 {
