@@ -285,3 +285,19 @@ async fn endless_delay_can_be_combined_with_other_delays() {
     probe.expect_nothing(60 * SECOND).await;
     assert_eq!(plan.injected()[0].fault, Fault::Delayed(Duration::MAX));
 }
+
+#[tokio::test(start_paused = true)]
+async fn filter_can_read_its_own_plan() {
+    let system = System::new("test");
+    let plan = FaultPlan::<u32>::seeded(1);
+    let record = plan.clone();
+    let is_early = move |_: &u32| record.count(|_| record.messages() > 0) < 2;
+    let plan = plan.drop(When::every(1).of(is_early));
+
+    let mut probe = Probe::<u32>::nameless(&system);
+    let relay = plan.between(&system, &probe.actor_ref());
+    for n in 1..=3 {
+        relay.tell(n).await.unwrap();
+    }
+    assert_eq!(probe.expect(SECOND).await, 3);
+}

@@ -134,7 +134,7 @@ struct Shared<M> {
 }
 
 struct Rule<M> {
-    when: When<M>,
+    when: Arc<When<M>>,
     kind: FaultKind<M>,
     /// The number of messages that have matched the rule's filter.
     fitted: u64,
@@ -277,9 +277,9 @@ impl<M: Send + 'static> FaultPlan<M> {
 
     /// Returns the number of injected faults for which `is_counted` returns `true`.
     pub fn count(&self, mut is_counted: impl FnMut(&Fault) -> bool) -> usize {
-        let shared = self.shared.locked();
-        let faults = shared.injected.iter().map(|injected| &injected.fault);
-        faults.filter(|fault| is_counted(fault)).count()
+        // `is_counted` may read this plan, so it runs without the lock.
+        let injected = self.injected();
+        injected.iter().filter(|it| is_counted(&it.fault)).count()
     }
 
     /// Returns the number of messages that have passed through the plan, with or without a fault.
@@ -295,7 +295,7 @@ impl<M: Send + 'static> FaultPlan<M> {
 
     fn rule(self, when: When<M>, kind: FaultKind<M>) -> Self {
         self.shared.locked().rules.push(Rule {
-            when,
+            when: Arc::new(when),
             kind,
             fitted: 0,
         });
@@ -305,6 +305,7 @@ impl<M: Send + 'static> FaultPlan<M> {
     /// Counts a message, and returns the faults of all rules that select it. Delays add up. For
     /// crashes, the last rule wins.
     pub(super) fn faults_for(&self, message: &M) -> MessageFaults<M> {
+        let fitting = self.fitting_rules(message);
         let shared = &mut *self.shared.locked();
         shared.messages += 1;
         let mut faults = MessageFaults {
@@ -317,10 +318,10 @@ impl<M: Send + 'static> FaultPlan<M> {
             crash_after: None,
         };
 
-        for (number, rule) in (1..).zip(&mut shared.rules) {
+        for ((number, rule), fits) in (1..).zip(&mut shared.rules).zip(fitting) {
             // `fits` is the rule's filter. `selects` then chooses among the matching messages, so
             // "the second message" means the second one that matches.
-            if !rule.when.fits(message) {
+            if !fits {
                 continue;
             }
             rule.fitted += 1;
@@ -348,6 +349,15 @@ impl<M: Send + 'static> FaultPlan<M> {
         }
 
         faults
+    }
+
+    /// Returns for each rule whether `message` matches its filter. A filter may read this plan, so
+    /// it runs without the lock.
+    fn fitting_rules(&self, message: &M) -> Vec<bool> {
+        let shared = self.shared.locked();
+        let filters: Vec<_> = shared.rules.iter().map(|rule| rule.when.clone()).collect();
+        drop(shared);
+        filters.iter().map(|when| when.fits(message)).collect()
     }
 
     /// Counts a start, and returns its number if it must fail.
