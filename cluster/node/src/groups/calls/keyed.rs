@@ -304,7 +304,9 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
                 return Err(AskError::SelfAsk.into());
             }
 
+            // A timeout that cannot be encoded counts as none, so that the ask gets a number.
             let timeout = deadline_of(&terms).map(|deadline| deadline - Instant::now());
+            let timeout = timeout.filter(|timeout| *timeout <= TIMEOUT_MAX);
             let ask = timeout.map_or_else(|| fresh_seed().max(NO_ASK + 1), |_| NO_ASK);
             let question = Box::new(move |reply| KeyedCall {
                 timeout,
@@ -379,8 +381,18 @@ pub struct KeyedCall<M> {
     pub replies: Weak<OpenReplies>,
 }
 
-/// Stands for a missing timeout, and for one of more than 49 days.
+impl<M> KeyedCall<M> {
+    /// Returns whether this is an ask. A mailbox cannot tell that for a message from another node.
+    pub fn is_ask(&self) -> bool {
+        self.timeout.is_some() || self.ask != NO_ASK
+    }
+}
+
+/// Stands for a missing timeout.
 const NO_TIMEOUT: u32 = u32::MAX - 1;
+
+/// The longest timeout that can be encoded, about 49 days.
+const TIMEOUT_MAX: Duration = Duration::from_millis(NO_TIMEOUT as u64 - 1);
 
 /// Takes the place of the timeout in a call without a message.
 const NO_MESSAGE: u32 = u32::MAX;

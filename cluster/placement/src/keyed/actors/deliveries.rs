@@ -47,6 +47,8 @@ pub(super) struct Backlog<M> {
 
 struct Call<M> {
     message: M,
+    /// Unlike `travelling.is_request`, this is not set for a tell from another node.
+    is_ask: bool,
     travelling: Travelling,
     replies: Weak<OpenReplies>,
 }
@@ -68,12 +70,14 @@ impl<M: RemoteMessage> Actors<M> {
         travelling: Travelling,
         ingress: impl FnOnce() -> ActorRef<KeyedCall<M>>,
     ) {
+        let is_ask = call.is_ask();
         let key = call.key;
         let Some(message) = call.message else {
             return self.abandon(&key, call.ask);
         };
         let mut call = Call {
             message,
+            is_ask,
             travelling,
             replies: call.replies,
         };
@@ -96,7 +100,7 @@ impl<M: RemoteMessage> Actors<M> {
         });
 
         // A tell has been accepted, and is kept even for a stalled key. An ask can still fail.
-        let is_refused = backlog.is_stalled && call.travelling.is_request;
+        let is_refused = backlog.is_stalled && call.is_ask;
         if is_refused || backlog.calls.len() >= BACKLOG_MAX {
             drop(state);
             return self.discard(&key, call, DeadLetterReason::DroppedNewest);
@@ -274,7 +278,7 @@ impl<M: RemoteMessage> Actors<M> {
 
     fn discard(&self, key: &str, call: Call<M>, reason: DeadLetterReason) {
         let path = || self.path_of(key);
-        if reason == DeadLetterReason::DroppedNewest && !call.travelling.is_request {
+        if reason == DeadLetterReason::DroppedNewest && !call.is_ask {
             log_limited!(
                 self.settings,
                 warn,

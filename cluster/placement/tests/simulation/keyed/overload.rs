@@ -86,3 +86,34 @@ fn hung_actor_refuses_calls_and_delays_no_other_key() {
     assert_eq!(game.notes("hung"), Vec::from_iter(0..=10));
     assert_eq!(game.dead_letters(0), 1);
 }
+
+#[test]
+fn stalled_key_keeps_the_tells_of_another_node_and_refuses_its_asks() {
+    let mut game = Game::new(2);
+    game.configure = |keyed| keyed.mailbox(Mailbox::bounded(4)).stall_timeout(SECOND);
+    game.cluster.start(1, Kind::Plain);
+    game.start(0);
+    game.until_balanced(1);
+    game.locate_all(1, 1);
+
+    // The sender learns of the stall only after this delay.
+    game.cluster.delay_packets(0, 100 * MILLISECOND);
+    let accepted = game.on(1, async |rooms| {
+        let hung = rooms.of("hung");
+        hung.tell(Msg::Sleep(10 * SECOND)).await.unwrap();
+        let mut accepted = 0;
+        while hung.tell(Msg::Note(accepted)).await.is_ok() {
+            accepted += 1;
+            sleep(10 * MILLISECOND).await;
+        }
+
+        let refused = Err(AskError::Refused.into());
+        assert_eq!(hung.ask(Msg::Locate).await, refused);
+        for timeout in [5 * SECOND, Duration::MAX] {
+            assert_eq!(hung.ask(Msg::Locate).timeout(timeout).await, refused);
+        }
+        accepted
+    });
+    game.cluster.run_for(10 * SECOND);
+    assert_eq!(game.notes("hung"), Vec::from_iter(0..accepted));
+}

@@ -23,6 +23,9 @@ pub(super) const KEYS: usize = 12;
 /// The part of the margin that the cleanup and the last handler of an actor can use.
 const STEP_MAX: Duration = Duration::from_millis(100);
 
+/// The default of a `Keyed`.
+const STALL_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// The running actors of all processes.
 #[derive(Default)]
 pub(super) struct Holders {
@@ -156,6 +159,28 @@ pub(super) async fn tell_backlogs(site: Site, mut random: Random) {
             let call = Call::new(id, handling, 8);
             site.tell(Route::Key(key), call, may_wait).await;
         }
+    }
+}
+
+/// Blocks each actor beyond the stall timeout, and keeps telling it. Some of these tells are on their
+/// way when the key stalls.
+pub(super) async fn stall_keys(site: Site, mut random: Random) {
+    let teller = site.new_party();
+    let tell_all = async |handling| {
+        for key in 0..KEYS {
+            let (is_ask, may_wait) = (false, false);
+            let id = site.book.open(teller, Route::Key(key), handling, is_ask);
+            let call = Call::new(id, handling, 8);
+            site.tell(Route::Key(key), call, may_wait).await;
+        }
+    };
+
+    let busy_time = 2 * STALL_TIMEOUT;
+    let until = now() + busy_time;
+    tell_all(Handling::Busy(busy_time)).await;
+    while now() < until {
+        tell_all(Handling::Answer).await;
+        sleep(random.duration_below(SECOND / 10)).await;
     }
 }
 

@@ -275,3 +275,29 @@ fn no_tell_to_a_key_is_lost_when_all_nodes_stop_together() {
         assert!(violations.is_empty(), "{}", violations.join("\n"));
     });
 }
+
+#[test]
+fn no_accepted_tell_is_lost_when_keys_stall() {
+    for_seeds(2, |seed| {
+        // Every third seed has only graceful faults.
+        let mut scaling = Scaling::new(3 * seed);
+        scaling.run.cluster.founds = true;
+        (0..2).for_each(|machine| scaling.start(machine));
+        scaling.check_service();
+
+        // A move would not wait for the blocked actors, and random asks would be refused.
+        scaling.run.run_below(SECOND);
+        scaling.run.finish();
+        scaling.run.cluster.run_for(5 * SECOND);
+
+        for machine in 0..2 {
+            scaling.run.delay_packets(machine);
+            let telling = keys::stall_keys(scaling.run.site(machine), scaling.fork());
+            scaling.run.cluster.on(machine, |_| telling);
+            scaling.run.finish();
+        }
+
+        let violations = scaling.run.book.violations();
+        assert!(violations.is_empty(), "{}", violations.join("\n"));
+    });
+}
