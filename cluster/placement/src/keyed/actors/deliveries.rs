@@ -203,6 +203,9 @@ impl<M: RemoteMessage> Actors<M> {
             let reason = match error {
                 TellError::Stopped(_) => DeadLetterReason::Stopped,
                 TellError::Gone(_) => DeadLetterReason::Gone,
+                TellError::TooHeavy(request) if call.is_ask => {
+                    return guest::refuse(receiver.actor.too_heavy(), request);
+                }
                 TellError::Full(_) | TellError::TooHeavy(_) => DeadLetterReason::DroppedNewest,
             };
             call.message = error.into_message();

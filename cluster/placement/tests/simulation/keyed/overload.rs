@@ -117,3 +117,17 @@ fn stalled_key_keeps_the_tells_of_another_node_and_refuses_its_asks() {
     game.cluster.run_for(10 * SECOND);
     assert_eq!(game.notes("hung"), Vec::from_iter(0..accepted));
 }
+
+#[test]
+fn ask_above_the_weight_limit_is_too_large() {
+    let mut game = Game::new(2);
+    game.configure = |keyed| keyed.mailbox(Mailbox::default().weigh(100, |_: &Msg| 101));
+    game.cluster.start(1, Kind::Plain);
+    game.start(0);
+    game.until_balanced(1);
+
+    for sender in [0, 1] {
+        let answer = game.on(sender, async |rooms| rooms.of("a").ask(Msg::Locate).await);
+        assert_eq!(answer, Err(AskError::TooLarge { bytes_max: 100 }.into()));
+    }
+}
