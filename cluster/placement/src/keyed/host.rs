@@ -10,8 +10,11 @@ use std::{
     time::Duration,
 };
 
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
-use treewarden_base::{random::fresh_seed, sync::MutexExt};
+use tokio::time::{Instant, sleep};
+use treewarden_base::{
+    random::{Random, fresh_seed},
+    sync::MutexExt,
+};
 use treewarden_cluster::{
     internal::{Server, Turn, bucket_of, turn_target},
     remote::RemoteMessage,
@@ -185,10 +188,12 @@ impl<M: RemoteMessage> Host<M> {
         let Some(idle_timeout) = self.settings.idle_timeout else {
             return std::future::pending().await;
         };
-        let mut sweeps = interval((idle_timeout / 4).max(CHECK_INTERVAL));
-        sweeps.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut random = Random::new(fresh_seed());
         loop {
-            sweeps.tick().await;
+            // At a fixed rate, each sweep could find an actor busy with its periodic timer.
+            let pause = idle_timeout / 4 - random.duration_below(idle_timeout / 8);
+            sleep(pause.max(CHECK_INTERVAL)).await;
+
             for bucket in self.buckets() {
                 bucket.actors.stop_idle(idle_timeout);
                 tokio::task::coop::consume_budget().await;

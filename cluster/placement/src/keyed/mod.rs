@@ -165,7 +165,8 @@ impl<M: RemoteMessage> Keyed<M> {
     }
 
     /// Stops an actor that has had no call through its key for this long, and has no queued or
-    /// stashed message and no unanswered ask. The stop can be a quarter of the timeout late.
+    /// stashed message and no unanswered ask. The stop can be a quarter of the timeout late, or
+    /// later if the actor is busy with its own timers or tasks at that time.
     ///
     /// By default, an idle actor keeps running.
     pub fn idle_timeout(mut self, timeout: Duration) -> Self {

@@ -158,6 +158,19 @@ fn actor_with_an_unanswered_ask_is_not_idle() {
 }
 
 #[test]
+fn actor_with_a_periodic_timer_stops_when_idle() {
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(4 * SECOND));
+    game.on(0, async |rooms| {
+        for key in 0..10 {
+            rooms.of(key).tell(Msg::Tick(SECOND)).await.unwrap();
+            sleep(SECOND / 10).await;
+        }
+    });
+    game.cluster.run_for(30 * SECOND);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
+
+#[test]
 fn stopped_keys_free_their_actors() {
     let count = treewarden_test_support::soak(5_000, 100_000);
     let mut game = Game::alone(|keyed| keyed.idle_timeout(10 * SECOND));

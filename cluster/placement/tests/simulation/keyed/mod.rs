@@ -18,7 +18,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
 use treewarden_placement::keyed::{Keyed, KeyedHandle};
-use treewarden_runtime::{Actor, Context, ExitReason, Failure, Reply, Stash};
+use treewarden_runtime::{Actor, Context, ExitReason, Failure, MissedTicks, Reply, Stash};
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::Program;
@@ -71,6 +71,8 @@ enum Msg {
     /// Starts a task that takes this time. Notes are stashed until it sends `Loaded`.
     Load(Duration),
     Loaded,
+    /// Starts a timer that keeps the room busy for half of each period.
+    Tick(Duration),
     Stop,
     Drain,
     Crash,
@@ -190,6 +192,9 @@ impl Actor for Room {
             Msg::Relay(other, reply) => {
                 let machine = other.ask(Msg::Locate).await;
                 reply.send(machine.map_err(|error| format!("{error:?}")));
+            }
+            Msg::Tick(period) => {
+                cx.send_every(period, MissedTicks::Skip, move || Msg::Sleep(period / 2));
             }
             Msg::Stop => cx.stop(),
             Msg::Drain => cx.drain(),
