@@ -409,13 +409,11 @@ pub struct OpenReplies {
 }
 
 impl OpenReplies {
-    /// Records that the caller of this ask no longer waits, and returns whether this is its reply.
-    pub fn abandon(&self, ask: u64) -> bool {
-        let is_meant = self.ask.get() == Some(&ask);
-        if is_meant {
+    /// Records that the caller no longer waits, if `is_dropped` accepts the number of its ask.
+    pub fn abandon_if(&self, is_dropped: impl FnOnce(&u64) -> bool) {
+        if self.ask.get().is_some_and(is_dropped) {
             self.deadline.get_or_init(Instant::now);
         }
-        is_meant
     }
 
     /// Returns whether a caller may still wait for one of the replies.

@@ -23,7 +23,7 @@ use treewarden_runtime::{
     plumbing::guest::{self, Travelling},
 };
 
-use super::{Actors, Entry, Phase, log_limited};
+use super::{Actors, Entry, Phase, State, log_limited};
 
 /// From this length of a backlog until it is empty, senders wait for their turns.
 const BACKLOG_FULL: usize = 256;
@@ -31,6 +31,9 @@ const BACKLOG_FULL: usize = 256;
 /// Further calls become dead letters. The rest above [`BACKLOG_FULL`] is for asks, and for the tells
 /// that are sent before their node has learned of the backlog.
 const BACKLOG_MAX: usize = 65_536;
+
+/// The replies of this many dropped asks are found in one pass over a bucket.
+const DROPPED_ASKS_MAX: usize = 1024;
 
 /// What waits for the mailbox of one key. It exists while its task runs.
 pub(super) struct Backlog<M> {
@@ -73,7 +76,7 @@ impl<M: RemoteMessage> Actors<M> {
         let is_ask = call.is_ask();
         let key = call.key;
         let Some(message) = call.message else {
-            return self.abandon(&key, call.ask);
+            return self.abandon(call.ask);
         };
         let mut call = Call {
             message,
@@ -114,18 +117,11 @@ impl<M: RemoteMessage> Actors<M> {
     }
 
     /// Records that the caller of an ask has dropped it.
-    fn abandon(&self, key: &str, ask: u64) {
-        let state = self.state.locked();
-        let entry = state.entries.get(key).into_iter();
-        let delivered = entry.flat_map(|entry| &entry.open_replies);
-        let backlog = state.backlogs.get(key).into_iter();
-        let waiting = backlog.flat_map(|backlog| &backlog.calls);
-
-        let all = delivered.chain(waiting.map(|call| &call.replies));
-        for replies in all.filter_map(Weak::upgrade) {
-            if replies.abandon(ask) {
-                return;
-            }
+    fn abandon(&self, ask: u64) {
+        let mut state = self.state.locked();
+        state.dropped_asks.insert(ask);
+        if state.dropped_asks.len() >= DROPPED_ASKS_MAX {
+            state.abandon_dropped_asks();
         }
     }
 
@@ -291,6 +287,23 @@ impl<M: RemoteMessage> Actors<M> {
         }
         let system = self.settings.node.system();
         guest::discard(system, path, call.message, call.travelling, reason);
+    }
+}
+
+impl<M> State<M> {
+    /// Marks the replies of the dropped asks as no longer awaited.
+    pub(super) fn abandon_dropped_asks(&mut self) {
+        let dropped = std::mem::take(&mut self.dropped_asks);
+        if dropped.is_empty() {
+            return;
+        }
+
+        let delivered = self.entries.values().flat_map(|entry| &entry.open_replies);
+        let waiting = self.backlogs.values().flat_map(|backlog| &backlog.calls);
+        let all = delivered.chain(waiting.map(|call| &call.replies));
+        for replies in all.filter_map(Weak::upgrade) {
+            replies.abandon_if(|ask| dropped.contains(ask));
+        }
     }
 }
 

@@ -9,7 +9,7 @@ mod deliveries;
 mod progress;
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     pin::Pin,
     sync::{Arc, Mutex, Weak},
     time::Duration,
@@ -59,6 +59,8 @@ pub(super) struct Actors<M> {
 struct State<M> {
     entries: BTreeMap<Arc<str>, Entry<M>>,
     backlogs: BTreeMap<Arc<str>, Backlog<M>>,
+    /// The asks that their callers have dropped, and whose replies still count as awaited.
+    dropped_asks: BTreeSet<u64>,
     /// Whether no actor may start any more.
     is_interrupted: bool,
 }
@@ -114,6 +116,7 @@ impl<M: Send + 'static> Actors<M> {
             state: Mutex::new(State {
                 entries: BTreeMap::new(),
                 backlogs: BTreeMap::new(),
+                dropped_asks: BTreeSet::new(),
                 is_interrupted: false,
             }),
         })
@@ -311,8 +314,10 @@ impl<M: Send + 'static> Actors<M> {
 
     /// Stops the actors that have no work, and have had no call for `idle_time`.
     pub(super) fn stop_idle(&self, idle_time: Duration) {
+        let mut state = self.state.locked();
+        state.abandon_dropped_asks();
+
         let now = Instant::now();
-        let state = self.state.locked();
         for (key, entry) in &state.entries {
             let is_idle = now.duration_since(entry.called_at) >= idle_time;
             if is_idle && !entry.has_work(now) && !state.backlogs.contains_key(key) {

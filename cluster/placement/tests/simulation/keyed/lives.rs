@@ -328,6 +328,30 @@ fn reply_whose_ask_was_dropped_keeps_no_actor() {
 }
 
 #[test]
+fn many_dropped_asks_keep_no_actor_and_end_no_other_ask() {
+    let count = treewarden_test_support::soak(3_000, 16_000);
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND));
+    game.on(0, async move |rooms| {
+        let ask = |time| {
+            let room = rooms.of("a");
+            tokio::spawn(async move { room.ask(|reply| Msg::Defer(time, reply)).await })
+        };
+        let dropped: Vec<_> = (0..count).map(|_| ask(600 * SECOND)).collect();
+        let awaited = ask(10 * SECOND);
+        sleep(SECOND).await;
+
+        // The notices of these drops must fit into the mailbox of the bucket.
+        for some in dropped.chunks(500) {
+            some.iter().for_each(|asking| asking.abort());
+            sleep(10 * MILLISECOND).await;
+        }
+        assert_eq!(awaited.await.unwrap(), Ok(0));
+    });
+    game.cluster.run_for(SECOND);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
+
+#[test]
 fn actor_that_asks_its_own_key_gets_an_error() {
     let mut game = Game::alone(|keyed| keyed);
     game.on(0, async |rooms| {
