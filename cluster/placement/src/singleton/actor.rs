@@ -49,6 +49,7 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// - When the holder stops gracefully, it withdraws the name. It then has up to 5 seconds to handle
 ///   the calls that any node has accepted for it, and to send its deferred replies. Asks that it has
 ///   not begun go to the next holder, and tells that are left over become dead letters.
+///   An actor that exits or waits for its restart is not restarted, which ends that time early.
 ///   Its own calls to the name do not wait for the next holder.
 /// - When a node stops and no other node can take the singleton, the calls of that node fail with
 ///   `NoReceiver` instead of waiting.
