@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use futures_util::{TryStreamExt, stream::FuturesUnordered};
 use tokio::time::{Instant, timeout};
 use tracing::Level;
 use treewarden_runtime::{
@@ -25,6 +26,8 @@ enum Msg {
     FloodFromTasks(ActorRef<Msg>, usize),
     /// Like `Flood`, with blocking work for each message.
     FloodFromThreads(ActorRef<Msg>, usize),
+    /// Like `Flood`, but creates all tells five seconds before it polls them with their own wakers.
+    FloodLate(ActorRef<Msg>, usize),
     Ask(ActorRef<Msg>),
     /// Asks the given actor for a job, which first sends back this many messages.
     Order(ActorRef<Msg>, usize),
@@ -67,6 +70,11 @@ impl Actor for Talker {
                         told => told?,
                     }
                 }
+            }
+            Msg::FloodLate(to, count) => {
+                let tells: FuturesUnordered<_> = (0..count).map(|_| to.tell(Msg::Note)).collect();
+                tokio::time::sleep(5 * SECOND).await;
+                tells.try_collect::<()>().await?;
             }
             Msg::Ask(whom) => match whom.ask(Msg::Count).await {
                 Err(AskError::Refused) => note("ask"),
@@ -196,6 +204,19 @@ async fn cycle_of_waiting_tells_continues_and_loses_nothing() {
             assert!(lines[0].contains(&format!("{} -> ", talker.path())));
         }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn cycle_of_tells_that_are_first_polled_late_continues() {
+    let scene = Scene::new();
+    let a = scene.talker("a");
+    let b = scene.talker("b");
+    a.try_tell(Msg::FloodLate(b.clone(), 10)).unwrap();
+    b.try_tell(Msg::FloodLate(a.clone(), 10)).unwrap();
+
+    tokio::time::sleep(10 * SECOND).await;
+    assert_eq!(notes_soon(&a).await, 10);
+    assert_eq!(notes_soon(&b).await, 10);
 }
 
 #[tokio::test(start_paused = true)]

@@ -127,6 +127,24 @@ async fn a_tell_that_finds_room_queues_before_it_is_awaited() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn tell_to_a_full_mailbox_is_not_overtaken_before_it_is_awaited() {
+    let weighed = Mailbox::bounded(1).weigh(1 << 20, |_: &Msg| 1);
+    for mailbox in [Mailbox::bounded(1), weighed] {
+        let (actor, log, release) = suspended(&system(), mailbox).await;
+        actor.try_tell(Msg::Note(1)).unwrap();
+        let unpolled = actor.tell(Msg::Note(2));
+        let cancelled = actor.tell(Msg::Note(0));
+        assert!(matches!(cancelled.cancel(), Some(Msg::Note(0))));
+
+        release.notify_one();
+        soon(actor.tell(Msg::Note(3))).await.unwrap();
+        soon(unpolled).await.unwrap();
+        settled(&actor).await;
+        assert_eq!(notes(&log), ["note 1", "note 2", "note 3"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_tell_that_is_cancelled_while_it_waits_gives_its_message_back() {
     let (actor, log, release) = suspended(&system(), Mailbox::bounded(1)).await;
     actor.try_tell(Msg::Note(1)).unwrap();

@@ -108,9 +108,10 @@ impl<M: Send + 'static> ActorRef<M> {
     /// Queues `message`. If the mailbox is full and its policy is to wait, the returned future
     /// waits for capacity.
     ///
-    /// If there is capacity, the message is queued by this call, before any await. Waiting senders
-    /// are served in order. The messages of one sender arrive in the order in which it sent them,
-    /// under the policies that keep order.
+    /// This call queues the message or joins the waiting senders, before any await. Waiting senders
+    /// are served in order. The messages of one sender therefore arrive in the order of its calls,
+    /// under the policies that keep order. An overdraft, which ends a deadlock, is granted to the
+    /// tells that are being awaited, and can overtake one that is not.
     ///
     /// A loop that tells and never has to wait yields to other tasks at least once in 1024
     /// messages. So a future that is polled only once may be pending though its message is queued.
@@ -145,7 +146,8 @@ impl<M: Send + 'static> ActorRef<M> {
         Tell::new(&self.cell, Envelope::with(message, context))
     }
 
-    /// Queues many messages in order, like one [`tell`](Self::tell) after the other.
+    /// Queues many messages in order, like one [`tell`](Self::tell) after the other. Nothing is sent
+    /// before the future is first polled.
     ///
     /// # Errors
     ///

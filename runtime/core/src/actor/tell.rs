@@ -11,7 +11,7 @@ use std::{
     mem::ManuallyDrop,
     pin::Pin,
     sync::Arc,
-    task::{Context, Poll},
+    task::{Context, Poll, Waker},
 };
 
 use crate::{
@@ -114,8 +114,8 @@ pub struct Tell<'a, M> {
 
 enum Stage<M> {
     Rejected(TellError<M>),
-    /// The mailbox was full, and the future has not been polled yet.
-    Full(Envelope<M>),
+    /// The message is in the wait list, and the future has not been polled yet.
+    Unpolled(WaitKey),
     Waiting(WaitKey, Option<Box<Registration>>),
 }
 
@@ -126,7 +126,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
     pub(crate) fn new(cell: &'a Arc<Cell<M>>, envelope: Envelope<M>) -> Self {
         let stage = match cell.push(envelope) {
             Ok(()) => None,
-            Err(rejected) => Some(Self::not_queued(cell, rejected)),
+            Err(rejected) => Self::not_queued(cell, rejected),
         };
         Self {
             cell,
@@ -134,13 +134,20 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         }
     }
 
+    /// Joins the wait list of a full mailbox at once, so that no later message overtakes this one.
+    /// The first poll supplies the waker.
     #[cold]
     #[inline(never)]
-    fn not_queued(cell: &Cell<M>, rejected: Rejected<Envelope<M>>) -> Box<Stage<M>> {
-        Box::new(match rejected {
-            Rejected::Full(envelope) => Stage::Full(envelope),
-            rejected => Stage::Rejected(cell.tell_error(rejected)),
-        })
+    fn not_queued(cell: &Arc<Cell<M>>, rejected: Rejected<Envelope<M>>) -> Option<Box<Stage<M>>> {
+        let joined = match rejected {
+            Rejected::Full(envelope) => cell.join_wait(envelope, Waker::noop()),
+            rejected => Err(rejected),
+        };
+        Some(Box::new(match joined {
+            Ok(Joined::Queued) => return None,
+            Ok(Joined::Waiting(key)) => Stage::Unpolled(key),
+            Err(rejected) => Stage::Rejected(cell.tell_error(rejected)),
+        }))
     }
 
     /// Takes the message back if it is not queued yet. `None`: it was queued, or already handed
@@ -151,7 +158,10 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
 
     /// Returns whether the message is in the mailbox's wait list.
     pub(crate) fn is_waiting(&self) -> bool {
-        matches!(self.stage.as_deref(), Some(Stage::Waiting(..)))
+        matches!(
+            self.stage.as_deref(),
+            Some(Stage::Unpolled(_) | Stage::Waiting(..))
+        )
     }
 
     fn is_to_myself(&self) -> bool {
@@ -167,6 +177,11 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
             return Poll::Pending;
         }
         Poll::Ready(Ok(()))
+    }
+
+    fn poll_wait(&self, key: &WaitKey, cx: &Context<'_>) -> Poll<Result<(), TellError<M>>> {
+        let polled = self.cell.queue.poll_wait(key, cx.waker());
+        polled.map_err(|envelope| self.cell.tell_error(Rejected::Closed(envelope)))
     }
 
     /// Polls a tell whose message was not queued at once. The caller has taken `stage` out of
@@ -186,30 +201,21 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
                 return Poll::Pending;
             }
             Stage::Rejected(error) => return Poll::Ready(Err(error)),
-            Stage::Full(envelope) => match self.cell.join_wait(envelope, cx.waker()) {
-                Ok(Joined::Queued) => return Poll::Ready(Ok(())),
-                Ok(Joined::Waiting(key)) if self.is_to_myself() => {
+            Stage::Unpolled(key) => match self.poll_wait(&key, cx) {
+                Poll::Ready(told) => return Poll::Ready(told),
+                Poll::Pending if self.is_to_myself() => {
                     // Suspending the handler publishes free capacity, which may serve this sender.
                     // Poll again to check.
                     cx.waker().wake_by_ref();
                     Stage::Waiting(key, None)
                 }
-                Ok(Joined::Waiting(key)) => {
+                Poll::Pending => {
                     let registration = deadlock::begin_capacity_wait(self.cell, &key, cx.waker());
                     Stage::Waiting(key, registration)
                 }
-                Err(rejected) => return Poll::Ready(Err(self.cell.tell_error(rejected))),
             },
-            Stage::Waiting(key, mut registration) => match self
-                .cell
-                .queue
-                .poll_wait(&key, cx.waker())
-            {
-                Poll::Ready(Ok(())) => return Poll::Ready(Ok(())),
-                Poll::Ready(Err(envelope)) => {
-                    let rejected = Rejected::Closed(envelope);
-                    return Poll::Ready(Err(self.cell.tell_error(rejected)));
-                }
+            Stage::Waiting(key, mut registration) => match self.poll_wait(&key, cx) {
+                Poll::Ready(told) => return Poll::Ready(told),
                 // An actor that waits for its own mailbox would wait forever, because no capacity
                 // can become free before its handler ends.
                 Poll::Pending if self.is_to_myself() => {
@@ -251,8 +257,7 @@ impl<M> Tell<'_, M> {
     fn take_back(&mut self) -> Option<M> {
         match *self.stage.take()? {
             Stage::Rejected(error) => Some(error.into_message()),
-            Stage::Full(envelope) => Some(envelope.message),
-            Stage::Waiting(key, _registration) => {
+            Stage::Unpolled(key) | Stage::Waiting(key, _) => {
                 let envelope = self.cell.queue.cancel_wait(&key)?;
                 Some(envelope.message)
             }
@@ -287,7 +292,7 @@ impl<M> fmt::Debug for Tell<'_, M> {
         f.write_str(match self.stage.as_deref() {
             None => "Tell(queued)",
             Some(Stage::Rejected(_)) => "Tell(rejected)",
-            Some(Stage::Full(_) | Stage::Waiting(..)) => "Tell(waiting)",
+            Some(Stage::Unpolled(_) | Stage::Waiting(..)) => "Tell(waiting)",
         })
     }
 }

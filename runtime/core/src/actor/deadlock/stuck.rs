@@ -3,8 +3,8 @@
 //! 1. The first sender in a wait list registers the list to be [watched](DeadlockDetector::watch).
 //! 2. A task checks all watched lists once per second. An empty list is no longer watched.
 //! 3. If the first sender is unchanged, the list is stuck. Its actor is probed, and its senders are
-//!    woken once, so that their waits register. A probe would miss a tell that has a waker of its
-//!    own, as in a `FuturesUnordered`.
+//!    woken, so that their waits register. A probe would miss a tell that has a waker of its own,
+//!    as in a `FuturesUnordered`. Each sender is woken once, and again after each warning.
 
 use std::{
     collections::VecDeque,
@@ -129,6 +129,8 @@ impl DeadlockDetector {
 
         if now - since >= list.next_warning {
             list.next_warning *= 2;
+            // A tell that had not been polled yet has missed its wake-up.
+            list.woken = None;
             let first = self.waits.locked().first_sender(target.address());
             Self::warn_of_long_wait(&*target, view, now - since, first);
         }
