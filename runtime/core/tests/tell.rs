@@ -82,6 +82,20 @@ async fn tell_all_says_which_messages_were_not_accepted() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn tell_all_ends_at_the_first_none_of_its_iterator() {
+    let until_three = || (0..6).map_while(|n| (n != 3).then_some(Msg::Note(n)));
+    let (actor, log, release) = suspended(&system(), Mailbox::default()).await;
+    actor.tell_all(until_three()).await.unwrap();
+    release.notify_one();
+    settled(&actor).await;
+    assert_eq!(notes(&log), ["note 0", "note 1", "note 2"]);
+
+    actor.drain();
+    let error = actor.tell_all(until_three()).await.unwrap_err();
+    assert_eq!(error.rest.count(), 2);
+}
+
+#[tokio::test(start_paused = true)]
 async fn try_tell_all_fills_the_mailbox_and_returns_the_next_message() {
     let weighed = Mailbox::bounded(3).weigh(1 << 20, |_: &Msg| 1);
     for mailbox in [Mailbox::bounded(3), weighed] {

@@ -8,6 +8,7 @@ use std::{
     collections::VecDeque,
     fmt,
     future::Future,
+    iter::Fuse,
     mem::ManuallyDrop,
     pin::Pin,
     sync::Arc,
@@ -31,12 +32,14 @@ const CHUNK: usize = 64;
 /// at the first message that is rejected.
 pub(crate) async fn tell_all<M, I>(
     cell: &Arc<Cell<M>>,
-    mut messages: I,
+    messages: I,
 ) -> Result<(), TellAllError<M, I>>
 where
     M: Send + 'static,
     I: Iterator<Item = M>,
 {
+    // An iterator such as `map_while` yields more items if it is called again after its end.
+    let mut messages = messages.fuse();
     let mut chunk = VecDeque::new();
     loop {
         if chunk.is_empty() {
@@ -89,7 +92,7 @@ impl<M, I> std::error::Error for TellAllError<M, I> {}
 /// The messages that an [`ActorRef::tell_all`](crate::ActorRef::tell_all) did not get to.
 pub struct Unsent<M, I> {
     chunk: VecDeque<Envelope<M>>,
-    messages: I,
+    messages: Fuse<I>,
 }
 
 impl<M, I: Iterator<Item = M>> Iterator for Unsent<M, I> {
