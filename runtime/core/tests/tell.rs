@@ -7,7 +7,7 @@ use futures_util::poll;
 use tokio::sync::Notify;
 use treewarden_runtime::{
     Actor, ActorRef, Context, DeadLetterReason, Failure, Mailbox, MessageContext, Overflow,
-    Receipt, SpawnOptions, System, TellError,
+    Receipt, Shedding, SpawnOptions, System, TellError,
 };
 
 /// Spawns a puppet with this mailbox and suspends it in a handler, so that its queue fills up.
@@ -93,6 +93,15 @@ async fn tell_all_ends_at_the_first_none_of_its_iterator() {
     actor.drain();
     let error = actor.tell_all(until_three()).await.unwrap_err();
     assert_eq!(error.rest.count(), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn tell_all_counts_a_refusal_once() {
+    let mailbox = Mailbox::bounded(2).shed(Shedding::codel());
+    let (actor, _log, _release) = suspended(&system(), mailbox).await;
+    let error = actor.tell_all((0..5).map(Msg::Note)).await.unwrap_err();
+    assert!(matches!(error.error, TellError::Full(Msg::Note(2))));
+    assert_eq!(actor.mailbox_load().refused.total(), 1);
 }
 
 #[tokio::test(start_paused = true)]

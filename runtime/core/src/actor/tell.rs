@@ -50,14 +50,15 @@ where
         }
 
         let offered = chunk.len();
-        cell.push_all(&mut chunk);
+        // The first message that does not fit waits or gets an error, as a single tell does.
+        let pushed = cell.push_all(&mut chunk);
+        let last = pushed.is_err().then(|| Tell::after_push(cell, pushed));
         // A mailbox with capacity never suspends the sender. The queued messages therefore count
         // against the thread's cooperative budget, so that other tasks get a turn.
         coop::cooperate(offered - chunk.len()).await;
 
-        // Send the first message that did not fit individually, so that it waits or gets an error.
-        if let Some(envelope) = chunk.pop_front()
-            && let Err(error) = Tell::new(cell, envelope).await
+        if let Some(last) = last
+            && let Err(error) = last.await
         {
             let rest = Unsent { chunk, messages };
             return Err(TellAllError { error, rest });
@@ -127,7 +128,12 @@ impl<M> Unpin for Tell<'_, M> {}
 impl<'a, M: Send + 'static> Tell<'a, M> {
     #[inline(always)]
     pub(crate) fn new(cell: &'a Arc<Cell<M>>, envelope: Envelope<M>) -> Self {
-        let stage = match cell.push(envelope) {
+        Self::after_push(cell, cell.push(envelope))
+    }
+
+    #[inline(always)]
+    fn after_push(cell: &'a Arc<Cell<M>>, pushed: Result<(), Rejected<Envelope<M>>>) -> Self {
+        let stage = match pushed {
             Ok(()) => None,
             Err(rejected) => Self::not_queued(cell, rejected),
         };

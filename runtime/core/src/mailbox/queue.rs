@@ -63,7 +63,7 @@ impl Stop {
         }
     }
 
-    pub(super) fn with<T>(self, value: T) -> Rejected<T> {
+    pub(crate) fn with<T>(self, value: T) -> Rejected<T> {
         match self {
             Stop::Full => Rejected::Full(value),
             Stop::Refused => Rejected::Refused(value),

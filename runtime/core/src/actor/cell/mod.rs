@@ -381,9 +381,20 @@ impl<M> Cell<M> {
         }
     }
 
-    /// Queues messages from the front while there is room; those that remain were not queued.
-    pub(crate) fn push_all(&self, envelopes: &mut VecDeque<Envelope<M>>) {
-        self.discard_displaced(self.queue.push_all(envelopes).displaced);
+    /// Queues messages from the front while there is room, and returns the result of the first that
+    /// is not queued. Those behind it remain.
+    pub(crate) fn push_all(
+        &self,
+        envelopes: &mut VecDeque<Envelope<M>>,
+    ) -> Result<(), Rejected<Envelope<M>>> {
+        let batch = self.queue.push_all(envelopes);
+        self.discard_displaced(batch.displaced);
+        if let Some(stop) = batch.stop
+            && let Some(envelope) = envelopes.pop_front()
+        {
+            return self.pushed_otherwise(Err(stop.with(envelope)));
+        }
+        Ok(())
     }
 
     /// Queues messages from the front, until one is not queued; those behind it remain.
