@@ -552,3 +552,18 @@ async fn start_that_a_retirement_overtakes_is_reported_as_failed() {
     hosted.handle.retire();
     assert_eq!(hosted.next().await, "start failed 1: killed");
 }
+
+#[tokio::test(start_paused = true)]
+async fn release_that_follows_a_pending_start_drops_the_factory_after_the_exit() {
+    let (captured, mut is_dropped) = unbounded_channel::<()>();
+    let mut hosted = Hosted::with(move |_, log| {
+        let _ = &captured;
+        async move { Ok(Some(Puppet::logging(&log))) }
+    });
+    hosted.handle.start();
+    hosted.handle.release();
+    assert_eq!(hosted.next().await, "started 1");
+
+    hosted.handle.stop(false);
+    assert_eq!(soon(is_dropped.recv()).await, None);
+}

@@ -212,7 +212,8 @@ impl HostHandle {
         self.target.discard_queue(reason);
     }
 
-    /// Drops the factory between incarnations, and keeps the address. A later start fails.
+    /// Drops the factory between incarnations, and keeps the address. A pending start takes effect
+    /// first, and any start after the drop fails.
     pub fn release(&self) {
         self.target.release();
     }

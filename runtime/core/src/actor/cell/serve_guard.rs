@@ -62,6 +62,10 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             core.send_command(taken & command::START);
             Some(Command::Retire)
         } else if taken & command::START != 0 {
+            // The factory is released after this incarnation.
+            if taken & command::RELEASE != 0 {
+                core.send_command(command::RELEASE);
+            }
             Some(Command::Start)
         } else if taken & command::RELEASE != 0 {
             Some(Command::Release)
