@@ -6,8 +6,8 @@ use crate::common::{Log, Msg, Puppet, soon, system};
 use futures_util::poll;
 use tokio::runtime::Runtime;
 use treewarden_runtime::{
-    Actor, Context, Dispatcher, Failure, LookupError, Mailbox, NameTaken, Reply, SpawnError,
-    SpawnOptions, System,
+    Actor, Context, Dispatcher, Failure, HealthProblem, LookupError, Mailbox, NameTaken, Reply,
+    SpawnError, SpawnOptions, System,
 };
 
 #[tokio::test(start_paused = true)]
@@ -232,4 +232,41 @@ fn default_seed_is_not_the_process_id_that_containers_share() {
     let seed = System::new("a").seed();
     assert_ne!(seed, u64::from(std::process::id()));
     assert_eq!(System::new("b").seed(), seed);
+}
+
+/// A search among all ended sources for each source would take minutes.
+#[test]
+fn many_ended_monitoring_sources_are_removed_by_one_read() {
+    let system = system();
+    let captured = Arc::new(());
+    fn ended<T>(captured: &Arc<()>) -> impl Fn() -> Option<T> + use<T> {
+        let captured = captured.clone();
+        move || {
+            let _ = &captured;
+            None
+        }
+    }
+    for _ in 0..100_000 {
+        system.metrics().add(ended(&captured));
+        system.health().add(ended(&captured));
+        system.actions().add(ended(&captured));
+        system.setups().add(ended(&captured));
+    }
+    let problem = HealthProblem::degraded("disk", "almost full");
+    system.health().add(move || Some(vec![problem.clone()]));
+
+    let began = std::time::Instant::now();
+    system.metrics().read();
+    system.health().read();
+    system.actions().all();
+    system.read_setups();
+    assert!(began.elapsed().as_secs() < 60);
+    assert_eq!(Arc::strong_count(&captured), 1);
+    assert!(
+        system
+            .health()
+            .read()
+            .iter()
+            .any(|problem| problem.component == "disk")
+    );
 }

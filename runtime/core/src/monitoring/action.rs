@@ -191,10 +191,7 @@ impl Actions {
                 None => over.push(offer),
             }
         }
-        if !over.is_empty() {
-            let is_over = |offer: &Arc<Offer>| over.iter().any(|gone| Arc::ptr_eq(gone, offer));
-            self.offers.locked().retain(|offer| !is_over(offer));
-        }
+        super::unregister(&self.offers, &over, |offer| offer);
         actions
     }
 }

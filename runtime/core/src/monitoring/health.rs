@@ -154,18 +154,20 @@ impl HealthChecks {
             )
         };
         let mut problems: Vec<_> = self.crashes.sites().into_iter().map(crashed).collect();
-        for check in checks {
+        let mut over = Vec::new();
+        for check in &checks {
             match catch_unwind(AssertUnwindSafe(&*check.run)) {
                 Ok(Some(found)) => problems.extend(found),
-                Ok(None) => {
-                    let is_other = |other: &Check| !Arc::ptr_eq(&other.run, &check.run);
-                    self.checks.locked().retain(is_other);
-                }
+                Ok(None) => over.push(check.clone()),
                 Err(_) => problems.push(
                     HealthProblem::not_ready("health", "a health check panicked")
                         .with_detail(format_args!("it was registered at {}", check.added_at)),
                 ),
             }
+        }
+
+        super::unregister(&self.checks, &over, |check| &check.run);
+        for check in over.into_iter().chain(checks) {
             // This may be the last reference, and what the check captured may panic in `drop`.
             let _ = catch_unwind(AssertUnwindSafe(|| drop(check)));
         }

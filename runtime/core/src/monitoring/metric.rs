@@ -128,10 +128,7 @@ impl Metrics {
                 }
             }
         }
-        if !over.is_empty() {
-            let is_over = |source: &Arc<Read>| over.iter().any(|gone| Arc::ptr_eq(gone, source));
-            self.sources.locked().retain(|source| !is_over(source));
-        }
+        super::unregister(&self.sources, &over, |source| source);
         families
     }
 }

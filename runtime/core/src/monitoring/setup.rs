@@ -213,10 +213,7 @@ impl Setups {
                 None => over.push(source),
             }
         }
-        if !over.is_empty() {
-            let is_over = |source: &Arc<Read>| over.iter().any(|gone| Arc::ptr_eq(gone, source));
-            self.sources.locked().retain(|source| !is_over(source));
-        }
+        super::unregister(&self.sources, &over, |source| source);
         setups
     }
 }
