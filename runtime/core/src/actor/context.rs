@@ -130,7 +130,8 @@ impl<A: Actor> Context<A> {
     }
 
     /// Monitors `subject`. Each time it ends, this actor receives the message that `message`
-    /// returns, after everything that the subject had sent to this actor before.
+    /// returns, after everything that the subject had sent to this actor before. In a fair or
+    /// adaptive mailbox, it can overtake those messages.
     ///
     /// Each monitor reserves one mailbox slot beyond the capacity, so its message neither waits nor
     /// gets lost. Events that arrive while the previous one is still queued are merged (see

@@ -289,6 +289,9 @@ impl<M> ActorRef<M> {
     /// like [`stop`](Self::stop). The messages of its timers and monitors are refused too, and become
     /// dead letters.
     ///
+    /// The drain also waits for the actor's [tasks](crate::Context::pipe), and handles their results.
+    /// If each result starts another task, the drain does not end. Use [`stop`](Self::stop) then.
+    ///
     /// If other nodes can call the actor, its mailbox stays open until the messages that they have
     /// already sent are in it.
     ///

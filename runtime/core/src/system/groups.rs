@@ -91,7 +91,8 @@ pub enum GroupChange {
 }
 
 impl Groups {
-    /// Adds `member` to a group. Returns false if it is already a member.
+    /// Adds `member`, which must be an actor of this system, to a group. Returns false if it is
+    /// already a member.
     ///
     /// # Errors
     ///

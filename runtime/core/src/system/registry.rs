@@ -39,7 +39,7 @@ fn is_gone<M: 'static>(reference: &dyn Any) -> bool {
 }
 
 impl Registry {
-    /// Registers `target` under a name.
+    /// Registers `target`, which must be an actor of this system, under a name.
     ///
     /// # Errors
     ///

@@ -161,6 +161,10 @@ impl<A: Actor> Context<A> {
     /// is cancelled. `message` creates each message and must not block. If it panics, this actor
     /// fails. A period below one millisecond is treated as one millisecond.
     ///
+    /// A queued tick can occupy mailbox capacity. If ticks may come faster than the actor handles
+    /// them, give it a capacity above its number of timers. Other senders could otherwise wait
+    /// forever.
+    ///
     /// # Panics
     ///
     /// If the period is zero.
