@@ -26,7 +26,7 @@ use treewarden_runtime::{
 
 use super::{
     entry::Address,
-    handle::{ClusterGroups, Directory, target_of},
+    handle::{ClusterGroups, Directory},
     watch::Subject,
 };
 use crate::{
@@ -380,12 +380,13 @@ impl Drop for Leaving {
 impl ClusterGroups {
     /// Announces a local actor as stopped although it runs, or withdraws that announcement.
     pub(crate) fn set_stopped<M: RemoteMessage>(&self, actor: &ActorRef<M>, is_stopped: bool) {
-        self.directory.set_stopped(&target_of(actor), is_stopped);
+        self.directory
+            .set_stopped(&self.target_of(actor), is_stopped);
     }
 
     /// Waits until the tells that any node has accepted for a member of a group are in its mailbox.
     pub(crate) async fn flush_tells<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
-        let names = vec![target_of(actor)];
+        let names = vec![self.target_of(actor)];
         flush(&self.directory, Some(names), Awaiting::Arrival).await;
     }
 
@@ -396,7 +397,7 @@ impl ClusterGroups {
         &self,
         actor: &ActorRef<M>,
     ) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        self.finish_calls_to(target_of(actor))
+        self.finish_calls_to(self.target_of(actor))
     }
 
     fn finish_calls_to(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {

@@ -12,13 +12,13 @@ use std::{
 
 use tokio::sync::Notify;
 use treewarden_base::task;
-use treewarden_runtime::{ActorRef, plumbing::Intake};
+use treewarden_runtime::{ActorRef, System, plumbing::Intake};
 
 use super::{
     calls::hints::Hints,
     drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
-    local::{Local, LocalActor, LocalAsks},
+    local::{Local, LocalActor, LocalAsks, Targets},
     reference::ClusterRef,
     replica::Replica,
     subscription::{Changes, Subscribers},
@@ -37,6 +37,7 @@ pub(crate) struct Directory {
     generation: AtomicU64,
     pub(super) watches: Watches,
     pub(super) hints: Hints,
+    targets: Targets,
     links: Weak<LinksShared>,
     pub(super) counters: Arc<LinkCounters>,
 }
@@ -147,7 +148,7 @@ impl Drop for SingletonTree {
 }
 
 impl Directory {
-    pub(crate) fn new(replica: Replica, links: Weak<LinksShared>) -> Arc<Self> {
+    pub(crate) fn new(system: &System, replica: Replica, links: Weak<LinksShared>) -> Arc<Self> {
         Arc::new(Self {
             state: Mutex::new(State {
                 replica,
@@ -162,6 +163,7 @@ impl Directory {
             generation: AtomicU64::new(0),
             watches: Watches::new(),
             hints: Hints::default(),
+            targets: Targets::new(system.clone()),
             counters: links
                 .upgrade()
                 .map(|links| links.counters())
@@ -268,6 +270,9 @@ impl Directory {
 /// them. It lasts until it is removed, its actor is permanently gone, or its node is *down*. It
 /// survives restarts of the actor. While its node is *unreachable*, it stays and is marked as such.
 ///
+/// A local actor may belong to another [`System`] than the node. The node then keeps a handle of
+/// that system for as long as it exists.
+///
 /// ```no_run
 /// # use std::time::Duration;
 /// # use serde::{Deserialize, Serialize};
@@ -335,7 +340,7 @@ impl ClusterGroups {
 
     /// Removes a local actor from a group, and returns whether it was a member.
     pub fn leave<M: RemoteMessage>(&self, group: &str, actor: &ActorRef<M>) -> bool {
-        let target = target_of(actor);
+        let target = self.target_of(actor);
         self.take_back(|replica| replica.leave(group, &target))
     }
 
@@ -437,7 +442,7 @@ impl ClusterGroups {
     /// the actor's own calls to the name do not wait for the next holder.
     #[doc(hidden)]
     pub fn unregister_singleton<M: RemoteMessage>(&self, name: &str, actor: &ActorRef<M>) {
-        let target = target_of(actor);
+        let target = self.target_of(actor);
         self.directory.with(|state| {
             if state.locals.contains_key(&target) {
                 let singleton = LocalSingleton {
@@ -513,7 +518,8 @@ impl ClusterGroups {
     /// Returns the address that a local actor has once it is registered or in a group.
     #[must_use]
     pub fn address<M: RemoteMessage>(&self, actor: &ActorRef<M>) -> Address {
-        self.directory.locked().replica.at(&target_of(actor))
+        let target = self.target_of(actor);
+        self.directory.locked().replica.at(&target)
     }
 
     /// Returns the location of the actor with this name.
@@ -572,6 +578,11 @@ impl ClusterGroups {
     #[must_use]
     pub fn generation(&self) -> u64 {
         self.directory.generation.load(Ordering::Acquire)
+    }
+
+    /// Returns the name under which a local actor with entries is exposed.
+    pub(super) fn target_of<M: Send + 'static>(&self, actor: &ActorRef<M>) -> String {
+        self.directory.targets.of(actor)
     }
 
     /// Returns the failure domain of this node.
@@ -643,7 +654,7 @@ impl ClusterGroups {
         actor: &ActorRef<M>,
         act: impl FnOnce(&mut State, &str) -> Result<(), GroupError>,
     ) -> Result<(), GroupError> {
-        let target = target_of(actor);
+        let target = self.target_of(actor);
         self.directory.with(|state| {
             let local = state.locals.get(&target);
             if local.is_none_or(|local| !local.names.contains(&target))
@@ -676,7 +687,7 @@ impl ClusterGroups {
     ) {
         let local = state
             .locals
-            .entry(target_of(actor))
+            .entry(self.target_of(actor))
             .or_insert_with_key(|target| {
                 let directory = Arc::downgrade(&self.directory);
                 let intake = Intake::attach(actor);
@@ -698,11 +709,6 @@ impl fmt::Debug for ClusterGroups {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ClusterGroups").finish_non_exhaustive()
     }
-}
-
-/// Returns the name under which an actor with entries is exposed.
-pub(super) fn target_of<M: Send + 'static>(actor: &ActorRef<M>) -> String {
-    format!("~{}", actor.id().get())
 }
 
 /// Returns the wall-clock time in milliseconds. It is used only to order claims.

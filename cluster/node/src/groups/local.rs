@@ -2,13 +2,61 @@
 
 use std::{
     any::Any,
+    ptr,
     sync::{
-        Arc,
+        Arc, Mutex,
         atomic::{AtomicUsize, Ordering},
     },
 };
 
-use treewarden_runtime::{ActorRef, AddressState};
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::{ActorId, ActorRef, AddressState, System};
+
+/// Chooses the *targets* of local actors: the names under which they are exposed for their entries
+/// and references.
+///
+/// An ID is unique only within its system. The target is `~ID` for an actor of the node's system,
+/// and `~ID@NUMBER` for an actor of another one.
+pub(super) struct Targets {
+    own: System,
+    /// The position of a system is its number. None is removed, so no target is used twice.
+    others: Mutex<Vec<System>>,
+}
+
+impl Targets {
+    pub(super) fn new(own: System) -> Self {
+        Self {
+            own,
+            others: Mutex::default(),
+        }
+    }
+
+    pub(super) fn of<M: Send + 'static>(&self, actor: &ActorRef<M>) -> String {
+        // Exactly the clones of a system share its registry.
+        let is_its_system = |system: &System| ptr::eq(system.registry(), actor.system().registry());
+        let stem = Self::stem_for(actor.id());
+        if is_its_system(&self.own) {
+            return stem;
+        }
+
+        let mut others = self.others.locked();
+        let number = others.iter().position(is_its_system).unwrap_or_else(|| {
+            others.push(actor.system().clone());
+            others.len() - 1
+        });
+        format!("{stem}@{number}")
+    }
+
+    /// Returns the part of an actor's target that is the same on every node.
+    pub(super) fn stem_for(id: ActorId) -> String {
+        format!("~{}", id.get())
+    }
+
+    /// Returns that part of a target.
+    pub(super) fn stem_of(target: &str) -> &str {
+        target.split_once('@').map_or(target, |(stem, _)| stem)
+    }
+}
 
 #[derive(Clone)]
 pub(super) struct Local {

@@ -290,7 +290,7 @@ impl Node {
 
         let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, fresh_seed())
             .with_entries_max(entries_max);
-        let directory = Directory::new(replica, links.weak());
+        let directory = Directory::new(system, replica, links.weak());
         let directory_actor = groups::server(directory.clone())
             .start(system, &links, "node/directory", groups::TARGET)
             .expect("nothing is exposed yet");

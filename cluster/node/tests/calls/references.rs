@@ -3,6 +3,7 @@
 use std::hash::{BuildHasher, RandomState};
 
 use treewarden_cluster::remote::OpenRefusal;
+use treewarden_runtime::System;
 use treewarden_test_support::until_async;
 
 use super::*;
@@ -135,4 +136,41 @@ async fn name_travels_but_a_router_does_not_and_nothing_is_stored() {
 
     let error = serde_json::to_string(&desk).unwrap_err();
     assert!(error.to_string().contains("cannot be stored"), "{error}");
+}
+
+#[tokio::test]
+async fn actors_of_two_systems_with_one_id_stay_apart() {
+    let [a, b, _c] = cluster().await;
+    let own = desk_on(&a);
+    let twin_in = |system: System| {
+        let mut desks = std::iter::repeat_with(|| system.spawn(Desk::default()));
+        desks.find(|desk| desk.id() == own.id()).unwrap()
+    };
+    let [first, second] = ["other"; 2].map(System::new).map(twin_in);
+    let desks = [("own", &own), ("first", &first), ("second", &second)];
+    for (name, desk) in desks {
+        a.groups().register(name, desk).unwrap();
+    }
+
+    let middle = remote_desk(&a, &b);
+    for (name, desk) in desks {
+        let by_name = DeskClient::from(b.groups().named(name));
+        by_name.add(1).await.unwrap();
+        assert_eq!(by_name.total().await, Ok(1), "{name}");
+
+        middle.befriend(desk.clone().into()).await.unwrap();
+        let returned = middle.friend().await.unwrap().unwrap();
+        assert_eq!(returned.actor_ref().local(), Some(desk), "{name}");
+    }
+
+    // The reference to an actor that is gone returns as a remote one.
+    second.stop();
+    second.closed().await;
+    let returned = middle.friend().await.unwrap().unwrap();
+    let second = DeskClient::from(second);
+    let hasher = RandomState::new();
+    assert_eq!(returned, second);
+    assert_eq!(hasher.hash_one(&returned), hasher.hash_one(&second));
+    assert_ne!(returned, own.into());
+    assert!(a.groups().whereis("own").is_some());
 }

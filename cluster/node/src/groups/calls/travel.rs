@@ -13,7 +13,7 @@ use treewarden_runtime::wire::Site;
 
 use super::{ActorHandle, Route};
 use crate::{
-    groups::{Address, ClusterGroups, ClusterRef, Directory, handle::target_of},
+    groups::{Address, ClusterGroups, ClusterRef, Directory, local::Targets},
     remote::{LinksShared, RemoteMessage},
 };
 
@@ -46,6 +46,13 @@ pub(crate) fn add_site(directory: &Arc<Directory>) {
     });
 }
 
+/// Returns the directory of a node of this process, unless that node was dropped.
+fn groups_at(site: Site) -> Option<ClusterGroups> {
+    let nodes = NODES.read().unwrap_or_else(PoisonError::into_inner);
+    let node = nodes.iter().find(|node| node.site == site)?;
+    node.directory.upgrade().map(ClusterGroups::new)
+}
+
 /// The node that is encoding or decoding a message on this thread.
 struct CurrentNode {
     groups: ClusterGroups,
@@ -57,15 +64,10 @@ impl CurrentNode {
         const NO_NODE: &str = "a reference to an actor can only be part of a message between \
             running nodes, and cannot be stored; store a name instead";
 
-        let site = Site::current();
-        let nodes = NODES.read().unwrap_or_else(PoisonError::into_inner);
-        let node = nodes.iter().find(|node| node.site == site).ok_or(NO_NODE)?;
-        let directory = node.directory.upgrade().ok_or(NO_NODE)?;
-        drop(nodes);
-
+        let groups = groups_at(Site::current()).ok_or(NO_NODE)?;
         Ok(Self {
-            links: directory.links().ok_or(NO_NODE)?,
-            groups: ClusterGroups::new(directory),
+            links: groups.directory.links().ok_or(NO_NODE)?,
+            groups,
         })
     }
 }
@@ -80,7 +82,7 @@ impl<M: RemoteMessage> Serialize for ClusterRef<M> {
             },
             Self::Local(actor) => {
                 // Each call of `expose` starts a task, and an actor may send its reference often.
-                let target = target_of(actor);
+                let target = groups.target_of(actor);
                 if links.exposed(&target).as_ref() != Some(actor) {
                     links.expose(&target, actor).map_err(ser::Error::custom)?;
                     groups.note_exposed(&target, actor);
@@ -130,7 +132,7 @@ impl<'de, M: RemoteMessage> Deserialize<'de> for ActorHandle<M> {
         // stays remote, so that its message still decodes and only calls through it fail.
         if address.node == node.links.id()
             && let Some(actor) = node.links.exposed(&address.target)
-            && target_of(&actor) == address.target
+            && node.groups.target_of(&actor) == address.target
         {
             return Ok(ClusterRef::Local(actor).into());
         }
@@ -158,10 +160,9 @@ impl<M: RemoteMessage> PartialEq for ClusterRef<M> {
             // The remote one may have returned to this node after its actor had stopped.
             (Self::Local(local), Self::Remote(remote))
             | (Self::Remote(remote), Self::Local(local)) => {
-                remote.name() == target_of(local)
-                    && remote
-                        .links()
-                        .is_some_and(|links| links.id() == *remote.node())
+                let home = remote.links().filter(|links| links.id() == *remote.node());
+                let groups = home.and_then(|links| groups_at(links.site()));
+                groups.is_some_and(|groups| groups.target_of(local) == remote.name())
             }
         }
     }
@@ -172,8 +173,8 @@ impl<M: RemoteMessage> Eq for ClusterRef<M> {}
 impl<M: RemoteMessage> Hash for ClusterRef<M> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self {
-            Self::Local(actor) => target_of(actor).hash(state),
-            Self::Remote(actor) => actor.name().hash(state),
+            Self::Local(actor) => Targets::stem_for(actor.id()).hash(state),
+            Self::Remote(actor) => Targets::stem_of(actor.name()).hash(state),
         }
     }
 }
