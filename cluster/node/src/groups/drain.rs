@@ -324,7 +324,7 @@ pub(super) async fn follow(
                 let local = directory.announce(&target);
                 if let Some(local) = local.filter(|_| intake.is_holding()) {
                     let is_busy = || local.actor.has_messages();
-                    flush_in_time(&directory, Some(local.names), is_busy).await;
+                    flush_in_time(&directory, local.names, is_busy).await;
                     intake.release();
                 }
             } else {
@@ -405,7 +405,7 @@ impl ClusterGroups {
             let Some(local) = self.directory.announce(&target) else {
                 return;
             };
-            flush(&self.directory, Some(local.names), Awaiting::Replies).await;
+            flush(&self.directory, local.names, Awaiting::Replies).await;
             while local.asks.are_pending() {
                 sleep(CHECK_INTERVAL).await;
             }

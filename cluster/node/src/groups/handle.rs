@@ -657,7 +657,7 @@ impl ClusterGroups {
         let target = self.target_of(actor);
         self.directory.with(|state| {
             let local = state.locals.get(&target);
-            if local.is_none_or(|local| !local.names.contains(&target))
+            if local.is_none_or(|local| !local.has_target)
                 && let Some(links) = self.directory.links()
             {
                 links.expose(&target, actor).map_err(GroupError::Expose)?;
@@ -685,23 +685,22 @@ impl ClusterGroups {
         name: &str,
         actor: &ActorRef<M>,
     ) {
-        let local = state
-            .locals
-            .entry(self.target_of(actor))
-            .or_insert_with_key(|target| {
-                let directory = Arc::downgrade(&self.directory);
-                let intake = Intake::attach(actor);
-                let following = drain::follow(directory, target.clone(), actor.monitor(), intake);
-                task::detach_on(links.runtime(), following);
-                Local {
-                    actor: Arc::new(actor.clone()),
-                    names: Vec::new(),
-                    asks: LocalAsks::default(),
-                }
-            });
-        if !local.names.iter().any(|known| known == name) {
-            local.names.push(name.to_owned());
-        }
+        let target = self.target_of(actor);
+        let is_target = name == target;
+        let local = state.locals.entry(target).or_insert_with_key(|target| {
+            let directory = Arc::downgrade(&self.directory);
+            let intake = Intake::attach(actor);
+            let following = drain::follow(directory, target.clone(), actor.monitor(), intake);
+            task::detach_on(links.runtime(), following);
+            Local {
+                actor: Arc::new(actor.clone()),
+                has_target: false,
+                names: Some(Vec::new()),
+                asks: LocalAsks::default(),
+            }
+        });
+        local.has_target |= is_target;
+        local.add_name(name);
     }
 }
 

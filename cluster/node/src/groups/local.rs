@@ -12,6 +12,9 @@ use std::{
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ActorId, ActorRef, AddressState, System};
 
+/// The most bytes of names that a flush lists. The request then fits into every link's limit.
+const NAMES_BYTES_MAX: usize = 2048;
+
 /// Chooses the *targets* of local actors: the names under which they are exposed for their entries
 /// and references.
 ///
@@ -61,9 +64,28 @@ impl Targets {
 #[derive(Clone)]
 pub(super) struct Local {
     pub(super) actor: Arc<dyn LocalActor>,
-    /// The names under which it is exposed.
-    pub(super) names: Vec<String>,
+    /// Whether it is exposed under its [target](Targets).
+    pub(super) has_target: bool,
+    /// The names under which it has been exposed, or `None` if they are too many to list. A flush
+    /// then covers all actors. A withdrawn name stays, because its channels stay open.
+    pub(super) names: Option<Vec<String>>,
     pub(super) asks: LocalAsks,
+}
+
+impl Local {
+    pub(super) fn add_name(&mut self, name: &str) {
+        let Some(names) = &mut self.names else {
+            return;
+        };
+        if !names.iter().any(|known| known == name) {
+            names.push(name.to_owned());
+        }
+
+        // The encoding of a name's length has up to two bytes.
+        if names.iter().map(|name| name.len() + 2).sum::<usize>() > NAMES_BYTES_MAX {
+            self.names = None;
+        }
+    }
 }
 
 /// An `ActorRef` of any message type.

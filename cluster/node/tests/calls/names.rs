@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use treewarden_cluster::groups::WaitLimits;
+use treewarden_cluster::{groups::WaitLimits, remote::LinkConfig};
 use treewarden_runtime::{AskError, MessageContext};
+use treewarden_test_node::{config, start_with};
 use treewarden_test_support::until_async;
 
 use super::*;
@@ -127,4 +128,40 @@ async fn monitor_of_a_name_without_a_holder_reports_that() {
     let reason = monitor.next().await.unwrap().reason().to_string();
     assert!(reason.contains("it has no holder"), "{reason}");
     assert!(monitor.next().await.is_none());
+}
+
+#[tokio::test]
+async fn drain_gets_the_accepted_tells_of_an_actor_that_has_had_many_names() {
+    let links = LinkConfig {
+        message_bytes_max: 4096,
+        ..LinkConfig::default()
+    };
+    let a = start_with("a", config("a").links(links)).await;
+    let b = start("b", &[&a]).await;
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let actor = a.system().spawn_with(options, Desk::default()).unwrap();
+    for session in 0..1000 {
+        let name = format!("session/{session}");
+        a.expose(&name, &actor).unwrap();
+        a.withdraw(&name);
+    }
+    a.groups().register("desk", &actor).unwrap();
+    let desk = DeskClient::from(b.groups().named("desk"));
+    assert_eq!(desk.total().await, Ok(0));
+
+    let (open, gate) = tokio::sync::oneshot::channel();
+    actor.tell(DeskMsg::WaitAt(gate)).await.unwrap();
+    for _ in 0..10 {
+        desk.add(1).await.unwrap();
+    }
+    let drain = async {
+        actor.drain();
+        until("the announcement", || {
+            !b.groups().addresses("~stopped").is_empty()
+        })
+        .await;
+        open.send(()).unwrap();
+    };
+    let (total, ()) = tokio::join!(biased; desk.total(), drain);
+    assert_eq!(total, Ok(10));
 }
