@@ -233,6 +233,32 @@ async fn retiring_node_answers_an_ask_that_arrives_during_its_handover() {
 }
 
 #[tokio::test]
+async fn retiring_node_that_is_never_idle_answers_its_last_asks() {
+    let (a, _) = start("a", &[]).await;
+    let clerk = a.system().spawn(Clerk::default());
+    a.expose("busy", &clerk).unwrap();
+    let (b, _) = start("b", &[&a]).await;
+    let busy: RemoteRef<Desk> = b.remote(&a.id(), "busy");
+    let asking = tokio::spawn(async move { busy.ask(Desk::Ask).await });
+    wait_for_asks_in_hand(&a, 1).await;
+
+    // As under steady traffic, an ask is in hand for as long as other nodes can send further ones.
+    let open_after_the_announcement = async {
+        while desk(&b, &a.id()).tell(Desk::Open).await.is_ok() {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+
+        // A node that does not wait closes its links in this time.
+        tokio::time::sleep(Duration::from_millis(200)).await;
+        clerk.tell(Desk::Open).await.unwrap();
+    };
+    let retiring = a.retire(Duration::from_secs(6));
+    let (drained, ()) = soon(async { tokio::join!(retiring, open_after_the_announcement) }).await;
+    assert_eq!(drained, Drained { asks_left: 0 });
+    assert_eq!(soon(asking).await.unwrap(), Ok(42));
+}
+
+#[tokio::test]
 async fn cancelled_leave_restarts_the_singletons() {
     let (a, _) = start("a", &[]).await;
     let mut election = a.singleton("work", at_once());

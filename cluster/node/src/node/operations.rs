@@ -1,11 +1,8 @@
 //! Operations on a running node: cordoning, uncordoning and graceful retirement.
 
-use std::{
-    pin::{Pin, pin},
-    time::Duration,
-};
+use std::time::Duration;
 
-use tokio::time::{Sleep, sleep};
+use tokio::time::{Instant, sleep};
 use treewarden_runtime::{SystemEvent, keys};
 
 use super::{Inner, Node};
@@ -17,6 +14,9 @@ use crate::{
 
 /// The interval at which a retiring node checks for pending asks.
 const LOOK_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The most time of a retirement that is reserved for the asks that precede its announcement.
+const RESERVE_MAX: Duration = Duration::from_secs(5);
 
 /// The result of [retiring](Node::retire) a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,10 +62,14 @@ impl Node {
     ///
     /// The node first announces that it is draining, by setting its
     /// [health](crate::membership::Metadata::health_percent) to 0. It waits until its actors have
-    /// replied to all remote asks, or until `timeout` has passed. Asks that arrive in the meantime
-    /// are still handled. The node then [shuts down](Self::shutdown), which hands over its
-    /// singletons, writes the queued messages and leaves the cluster. Asks that arrive before the
-    /// other nodes have learned of the shutdown get the rest of `timeout`.
+    /// replied to all remote asks. Asks that arrive in the meantime are still handled. The node then
+    /// [shuts down](Self::shutdown), which hands over its singletons, writes the queued messages and
+    /// leaves the cluster. Asks that arrive before the other nodes have learned of the shutdown get
+    /// the rest of `timeout`, which limits the sum of the two waits.
+    ///
+    /// Steady calls by name or reference can keep the node busy until the shutdown stops them, so
+    /// choose a finite timeout. Its last 5 seconds, or its second half if that is shorter, are
+    /// reserved for the second wait.
     ///
     /// The node does not wait for tells. A sender that needs to know that a message was handled
     /// uses [`deliver`](crate::remote::RemoteRef::deliver).
@@ -154,15 +158,15 @@ impl Inner {
             tracing::debug!(%error, "failed to announce that this node is draining");
         }
 
-        let mut overdue = pin!(sleep(timeout));
-        self.wait_for_replies(overdue.as_mut()).await;
+        let reserve = RESERVE_MAX.min(timeout / 2);
+        let unused = self.wait_for_replies(timeout - reserve).await;
 
         // Stop the singletons only now, because other members start them only after the leave.
         let handed_over = self.elections.hand_over().await;
 
         // Names and references keep sending asks until the announcement has reached their nodes.
         let _leaving = Leaving::announce(&self.directory).await;
-        self.wait_for_replies(overdue).await;
+        self.wait_for_replies(unused + reserve).await;
 
         let asks_left = self.links.counters().asks_in_hand();
         handed_over.make_permanent();
@@ -170,14 +174,16 @@ impl Inner {
         Drained { asks_left }
     }
 
-    /// Waits until all asks of other nodes have their replies, or the time is `overdue`.
-    async fn wait_for_replies(&self, mut overdue: Pin<&mut Sleep>) {
-        while self.links.counters().asks_in_hand() > 0 {
-            tokio::select! {
-                biased;
-                () = &mut overdue => return,
-                () = sleep(LOOK_INTERVAL) => {}
+    /// Waits until all asks of other nodes have their replies, for at most `limit`. Returns the
+    /// unused part of that time.
+    async fn wait_for_replies(&self, limit: Duration) -> Duration {
+        let began = Instant::now();
+        loop {
+            let unused = limit.saturating_sub(began.elapsed());
+            if unused.is_zero() || self.links.counters().asks_in_hand() == 0 {
+                return unused;
             }
+            sleep(LOOK_INTERVAL.min(unused)).await;
         }
     }
 }
