@@ -1,9 +1,12 @@
 //! Calls to a name, whose holder comes and goes.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use treewarden_cluster::{groups::WaitLimits, remote::LinkConfig};
-use treewarden_runtime::{AskError, MessageContext};
+use treewarden_runtime::{
+    AddressState, AskError, Init, MessageContext,
+    host::{HostSpec, Life, Observer},
+};
 use treewarden_test_node::{config, start_with};
 use treewarden_test_support::until_async;
 
@@ -41,6 +44,49 @@ async fn ask_in_the_mailbox_of_a_stopped_holder_goes_to_the_next() {
         second.tell(DeskMsg::Add(5)).await.unwrap();
         until("a free name", || c.groups().register(name, &second).is_ok()).await;
         assert_eq!(soon(asking).await.unwrap(), Ok(5), "{name}");
+    }
+}
+
+#[tokio::test]
+async fn ask_in_the_mailbox_of_a_stopped_holder_goes_to_its_next_incarnation() {
+    struct Unobserved;
+    impl Observer for Unobserved {
+        fn on_life(&self, _: Life) {}
+    }
+
+    let [a, b, _c] = cluster().await;
+    let bystander = remote_desk(&a, &b);
+    for (name, node) in [("remote", &b), ("local", &a)] {
+        let factory = |_: Init<DeskMsg>| async { Ok(Some(Desk::default())) };
+        let spec = HostSpec::new("/desk");
+        let hosted = node.system().host(spec, factory, Arc::new(Unobserved));
+        let (holder, host) = hosted.unwrap();
+        node.groups().register(name, &holder).unwrap();
+        host.start();
+        let (open, gate) = tokio::sync::oneshot::channel();
+        holder.tell(DeskMsg::WaitAt(gate)).await.unwrap();
+        until("the gate", || holder.queue_depth() == 0).await;
+
+        let desk = DeskClient::from(a.groups().named(name));
+        let stop_and_start = async {
+            until("the request", || holder.queue_depth() == 1).await;
+            host.stop(false);
+            open.send(()).unwrap();
+            until("the exit", || holder.state() != AddressState::Running).await;
+            host.mark(AddressState::Stopped);
+
+            let address = node.groups().address(&holder);
+            until("the announcement", || {
+                let stopped = a.groups().addresses("~stopped");
+                stopped.iter().any(|found| found.address == address)
+            })
+            .await;
+            // This reply follows the refusal of the ask.
+            bystander.total().await.unwrap();
+            host.start();
+        };
+        let (total, ()) = tokio::join!(biased; desk.total(), stop_and_start);
+        assert_eq!(total, Ok(0), "{name}");
     }
 }
 

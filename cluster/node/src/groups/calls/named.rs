@@ -462,30 +462,35 @@ impl<M: RemoteMessage> Named<M> {
         if was_stopped_here {
             directory.announce(&address.target);
         }
-        let is_unchanged = |now: Holder<M>| {
+        let is_unchanged = |now: &Holder<M>, was_announced: bool| {
             let has_restarted = if was_stopped_here {
                 !is_stopped_here()
             } else {
-                holder.is_stopped && !now.is_stopped
+                was_announced && !now.is_stopped
             };
             now.actor == holder.actor && !has_restarted
         };
 
         // A handler can refuse an ask with `Dead` too, and then the directory never changes.
         let mut is_serving = Box::pin(async {
-            let was_stopped = holder.is_stopped || was_stopped_here;
-            if was_stopped || !drain::is_serving(directory, &self.name, address).await {
+            if was_stopped_here || !drain::is_serving(directory, &self.name, address).await {
                 pending().await
             }
         });
 
-        while self.look_up().is_some_and(is_unchanged) {
+        // The announcement of a stop usually arrives after the refusal that this stop has caused.
+        let mut was_announced = holder.is_stopped;
+        while let Some(now) = self
+            .look_up()
+            .filter(|now| is_unchanged(now, was_announced))
+        {
+            was_announced |= now.is_stopped;
             let changed = async {
                 tokio::select! {
                     biased;
                     change = name.changed() => change,
                     change = stop.changed() => change,
-                    () = &mut is_serving => None,
+                    () = &mut is_serving, if !was_announced => None,
                 }
             };
             if !matches!(timeout_at(deadline, changed).await, Ok(Some(()))) {
