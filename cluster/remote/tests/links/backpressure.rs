@@ -3,7 +3,8 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
-    time::Duration,
+    task::{Context, Waker},
+    time::{Duration, Instant},
 };
 
 use tokio::{sync::Semaphore, task::JoinSet};
@@ -288,4 +289,41 @@ async fn asks_that_have_waited_for_credit_stay_within_the_limit() {
     };
     let too_many = RemoteAskError::TooManyAsks { asks_max: 2 };
     assert_eq!(soon(third).await, Err(too_many));
+}
+
+/// Returns how long `b` takes to refuse many channels, each with one tell.
+async fn time_refusals(a: &Node, b: &Node) -> Duration {
+    let started = Instant::now();
+    for number in 0..10_000 {
+        let nobody = a.remote(b, &format!("nobody-{number}"));
+        soon(nobody.tell(Msg::Note(number))).await.unwrap();
+    }
+    let last = soon(a.remote(b, "nobody").ask(Msg::Noted)).await;
+    assert!(matches!(last, Err(RemoteAskError::NotOpened(_))));
+    started.elapsed()
+}
+
+#[tokio::test]
+async fn pending_asks_do_not_slow_down_refusals() {
+    let (a, b, r) = pair().await;
+    let alone = time_refusals(&a, &b).await;
+
+    let mut held: Vec<_> = (0..60_000)
+        .map(|_| r.ask(Msg::Hold).into_future())
+        .collect();
+    let mut are_pending = || {
+        let mut cx = Context::from_waker(Waker::noop());
+        held.iter_mut()
+            .all(|ask| ask.as_mut().poll(&mut cx).is_pending())
+    };
+    assert!(are_pending());
+    soon(r.ask(Msg::Noted)).await.unwrap();
+
+    // A search through all asks for each refusal takes about a hundred times as long.
+    let beside_asks = time_refusals(&a, &b).await;
+    assert!(
+        beside_asks < alone * 10 + Duration::from_secs(2),
+        "{beside_asks:?} instead of {alone:?}"
+    );
+    assert!(are_pending());
 }

@@ -53,10 +53,8 @@ impl Peer {
 
         if awaiting == Awaiting::Replies {
             self.until(|state| {
-                state
-                    .asks
-                    .values()
-                    .all(|ask| !closed.contains(&ask.channel))
+                closed.retain(|channel| state.asks.has_any_on(*channel));
+                closed.is_empty()
             })
             .await;
         }

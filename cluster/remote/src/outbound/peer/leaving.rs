@@ -173,11 +173,11 @@ impl State {
         };
 
         let has_opened = !matches!(self.phase, Phase::Dialing);
-        let unread = self.asks.extract_if(|_, ask| {
+        let unread = self.asks.remove_if(|ask| {
             let is_unread = !has_opened || ask.position.is_some_and(|position| position > read);
             is_unread && ask.is_of_application
         });
-        for (_, ask) in unread {
+        for ask in unread {
             let note = Some(RemoteAskError::NodeDown);
             aftermath
                 .failed

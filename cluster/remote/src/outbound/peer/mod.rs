@@ -16,6 +16,7 @@
 //!   operations that depend on it are notified. The next operation dials again, after a backoff
 //!   that grows with the number of failures.
 
+mod asks;
 mod draining;
 mod leaving;
 mod locked;
@@ -26,6 +27,7 @@ mod unused;
 
 use std::{
     fmt,
+    ops::RangeInclusive,
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Arc, Mutex, Weak,
@@ -57,8 +59,9 @@ use crate::{
     links::Shared,
     message::{error_from_wire, next_number},
 };
+use asks::{ALL_MESSAGES, AskInFlight};
 use locked::Locked;
-use state::{Aftermath, AskInFlight, Phase, Refused, RefusedAt, State};
+use state::{Aftermath, Phase, Refused, RefusedAt, State};
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::{BootUid, NodeId};
 
@@ -243,7 +246,7 @@ impl Peer {
 
     /// Removes an ask whose asker has stopped waiting.
     pub(crate) fn forget_ask(&self, number: u64) {
-        let forgotten = self.locked().asks.remove(&number);
+        let forgotten = self.locked().asks.remove(number);
         if let Some(ask) = forgotten {
             ask.sink.disarm();
         }
@@ -611,10 +614,9 @@ impl Peer {
 
                 // A nack names its message by the position on the channel. For a tell, no ask
                 // matches.
-                self.fail_asks(error, note, |ask| {
-                    ask.channel == channel
-                        && (ask.sequence == sequence || Some(ask.sequence) == unfinished)
-                });
+                for sequence in [sequence].into_iter().chain(unfinished) {
+                    self.fail_asks(channel, sequence..=sequence, error, note.as_ref());
+                }
             }
             Frame::Closed { channel } => {
                 let mut aftermath = Aftermath::default();
@@ -632,7 +634,7 @@ impl Peer {
 
                 // Replies can carry only an `AskError`. A remote ask returns the more precise note
                 // instead.
-                self.fail_asks(AskError::Dead, Some(note), |ask| ask.channel == channel);
+                self.fail_asks(channel, ALL_MESSAGES, AskError::Dead, Some(&note));
             }
 
             // This is the reply to `echo`, which sends a monitor request with a reserved number.
@@ -721,7 +723,7 @@ impl Peer {
     fn take_ask(&self, number: u64) -> Option<AskInFlight> {
         let mut state = self.locked();
         state.silence = None;
-        let ask = state.asks.remove(&number);
+        let ask = state.asks.remove(number);
         drop(state);
         if ask.is_none() {
             self.counters.add(LinkCount::RepliesLate, 1);
@@ -729,22 +731,17 @@ impl Peer {
         ask
     }
 
+    /// Fails the asks in the messages with these positions on a channel.
     fn fail_asks(
         &self,
+        channel: u32,
+        sequences: RangeInclusive<u64>,
         error: AskError,
-        note: Option<RemoteAskError>,
-        is_meant: impl Fn(&AskInFlight) -> bool,
+        note: Option<&RemoteAskError>,
     ) {
-        let failed: Vec<_> = {
-            let mut state = self.locked();
-            state
-                .asks
-                .extract_if(|_, ask| is_meant(ask))
-                .map(|(_, ask)| ask)
-                .collect()
-        };
+        let failed = self.locked().asks.remove_in(channel, sequences);
         for ask in failed {
-            ask.sink.fail(error, note.clone());
+            ask.sink.fail(error, note.cloned());
         }
     }
 

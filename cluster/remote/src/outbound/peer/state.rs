@@ -11,6 +11,7 @@ use treewarden_base::env::HashMap;
 use treewarden_runtime::AskError;
 
 use super::{
+    asks::{AskInFlight, Asks},
     leaving::Unconfirmed,
     places::{Place, Places},
     target::{Target, TargetKey},
@@ -20,7 +21,6 @@ use crate::{
     config::LinkConfig,
     connection::{
         large::{LargeIn, LargeKey},
-        numbered::Numbered,
         queue::Queue,
     },
     credit::SendCredit,
@@ -61,7 +61,7 @@ pub(super) struct State {
     pub(super) next_channel_number: u32,
     /// Channels with waiting senders that have credit but need queue capacity.
     pub(super) waiting_for_room: VecDeque<ChannelId>,
-    pub(super) asks: Numbered<AskInFlight>,
+    pub(super) asks: Asks,
     /// Fragmented replies that are being reassembled.
     pub(super) answers: LargeIn<u64, ()>,
     pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
@@ -118,16 +118,6 @@ pub(super) struct Channel {
     pub(super) is_sending_large: bool,
 }
 
-pub(super) struct AskInFlight {
-    pub(super) sink: Sink,
-    pub(super) channel: u32,
-    pub(super) sequence: u64,
-    /// The position among the link's `TellWith` frames, from 1, if the ask was sent in one.
-    pub(super) position: Option<u64>,
-    /// A copy from the channel's key, because a refused channel is removed before its asks end.
-    pub(super) is_of_application: bool,
-}
-
 /// The point at which the receiver has refused a channel.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum RefusedAt {
@@ -170,7 +160,7 @@ impl State {
             closing: 0,
             next_channel_number: 0,
             waiting_for_room: VecDeque::new(),
-            asks: Numbered::default(),
+            asks: Asks::default(),
             answers: LargeIn::new(),
             monitors: HashMap::default(),
             silence: None,
@@ -646,12 +636,9 @@ impl State {
             channel.sent -= 1;
             channel.credit.refund(bytes);
 
-            let is_inside = |_: &u64, ask: &mut AskInFlight| {
-                ask.channel == number && ask.sequence == channel.sent
-            };
-            let asks: Vec<_> = self.asks.extract_if(is_inside).collect();
+            let asks = self.asks.remove_in(number, channel.sent..=channel.sent);
             channel.asked -= u64::from(!asks.is_empty());
-            for (_, ask) in asks {
+            for ask in asks {
                 let note = RemoteAskError::TooLarge { bytes_max };
                 let error = note.clone().into();
                 aftermath.failed.push((ask.sink, error, Some(note)));
