@@ -8,7 +8,7 @@ use std::{
 };
 
 use tokio::{sync::Semaphore, task::JoinSet};
-use treewarden_remote::{LinkConfig, RemoteAskError, RemoteTellError, Window};
+use treewarden_remote::{LinkConfig, LinkCount, RemoteAskError, RemoteTellError, Window};
 use treewarden_runtime::{AskError, Mailbox, SpawnOptions};
 
 use super::support::*;
@@ -289,6 +289,35 @@ async fn asks_that_have_waited_for_credit_stay_within_the_limit() {
     };
     let too_many = RemoteAskError::TooManyAsks { asks_max: 2 };
     assert_eq!(soon(third).await, Err(too_many));
+}
+
+#[tokio::test]
+async fn refusal_of_a_fair_mailbox_is_counted_once() {
+    let (a, b, _) = pair().await;
+    let recorder = Recorder {
+        gate: Some(Arc::new(Semaphore::new(0))),
+        ..Recorder::default()
+    };
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1).fair_by(|_: &Msg| 0));
+    let fair = b.system.spawn_with(options, recorder).unwrap();
+    b.links.expose("fair", &fair).unwrap();
+    fair.try_tell(Msg::Note(0)).unwrap();
+    until(|| fair.mailbox_load().len == 0).await;
+    fair.try_tell(Msg::Note(1)).unwrap();
+
+    let remote = a.remote(&b, "fair");
+    assert_eq!(
+        soon(remote.ask(Msg::Noted)).await,
+        Err(AskError::Refused.into())
+    );
+    assert_eq!(fair.mailbox_load().refused.total(), 1);
+
+    // These share a frame.
+    for number in 0..3 {
+        remote.try_tell(Msg::Note(number)).unwrap();
+    }
+    until(|| a.count(LinkCount::MessagesNacked) == 4).await;
+    assert_eq!(fair.mailbox_load().refused.total(), 4);
 }
 
 /// Returns how long `b` takes to refuse many channels, each with one tell.

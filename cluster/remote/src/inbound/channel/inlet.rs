@@ -24,6 +24,11 @@ pub(crate) trait Inlet<M>: Send + Sync {
 
     fn too_heavy(&self) -> AskError;
 
+    /// Returns whether the mailbox has counted a message that it returned as full. Such a mailbox
+    /// sheds or is fair, so it never lets a sender wait. For others, only a waiting tell reveals
+    /// whether the overflow policy is to wait.
+    fn is_full_final(&self) -> bool;
+
     /// Continues with `successor`, if that is the address of an actor with the same messages.
     fn replace(&mut self, successor: &dyn Any);
 
@@ -48,6 +53,10 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
 
     fn too_heavy(&self) -> AskError {
         Self::too_heavy(self)
+    }
+
+    fn is_full_final(&self) -> bool {
+        self.mailbox_load().refused.total() > 0
     }
 
     fn replace(&mut self, successor: &dyn Any) {

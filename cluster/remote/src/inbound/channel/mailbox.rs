@@ -36,7 +36,7 @@ pub(super) struct Mailbox<M> {
 }
 
 impl<M: Send + 'static> Mailbox<M> {
-    /// Offers a message to the mailbox without waiting. Returns the message if the mailbox is full.
+    /// Offers a message to the mailbox without waiting. Returns the message if it has to wait.
     pub(super) fn try_tell(
         &self,
         message: M,
@@ -44,7 +44,10 @@ impl<M: Send + 'static> Mailbox<M> {
         sequence: u64,
     ) -> Option<M> {
         let told = match &self.target {
-            Receiver::Actor(actor) => actor.try_tell(message, context),
+            Receiver::Actor(actor) => match actor.try_tell(message, context) {
+                Err(TellError::Full(message)) if !actor.is_full_final() => return Some(message),
+                told => told,
+            },
             Receiver::Endpoint(endpoint) => match endpoint.offer(message, context) {
                 Offered::Taken => return None,
                 Offered::Congested => {
@@ -55,11 +58,8 @@ impl<M: Send + 'static> Mailbox<M> {
                 Offered::Gone(message) => Err(TellError::Gone(message)),
             },
         };
-        match told {
-            Ok(()) => {}
-            // Only a waiting tell reveals whether the overflow policy is to wait.
-            Err(TellError::Full(message)) => return Some(message),
-            Err(error) => self.not_told(error, sequence),
+        if let Err(error) = told {
+            self.not_told(error, sequence);
         }
         None
     }

@@ -183,8 +183,9 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         }
         while let Err(error) = actor.try_tell_all(decoded, has_reply) {
             match error {
-                // Only a waiting tell reveals whether the overflow policy is to wait.
-                TellError::Full(message) => return decoded.push_front(message),
+                TellError::Full(message) if !actor.is_full_final() => {
+                    return decoded.push_front(message);
+                }
                 error => {
                     let sequence = self.received - decoded.len() as u64 - 1;
                     self.mailbox().not_told(error, sequence);
