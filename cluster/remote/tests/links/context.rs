@@ -1,8 +1,11 @@
 use std::{num::NonZeroU64, time::Duration};
 
-use tokio::time::Instant;
+use tokio::{sync::mpsc, time::Instant};
 use treewarden_remote::RemoteRef;
-use treewarden_runtime::{Actor, Context, Criticality, Failure, MessageContext, Reply};
+use treewarden_runtime::{
+    Actor, Context, Criticality, Failure, Mailbox, MessageContext, Reply, SpawnOptions,
+    plumbing::guest::Travelling,
+};
 
 use super::support::*;
 
@@ -62,4 +65,54 @@ async fn an_ask_made_in_a_handler_inherits_the_context_across_nodes() {
     );
     let described = soon(front.ask(|reply| reply)).await;
     assert_eq!(described.unwrap(), "nothing");
+}
+
+/// Reports for each message whether it counts as the request of an ask.
+struct Classifies(mpsc::UnboundedSender<bool>);
+
+impl Actor for Classifies {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, _: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+        Ok(self.0.send(Travelling::take(cx).is_request)?)
+    }
+}
+
+#[tokio::test]
+async fn only_a_message_with_a_reply_arrives_as_a_request() {
+    // With the small mailbox, most of a batch has to wait.
+    for capacity in [1, 100] {
+        let (a, b, _) = pair().await;
+        let (reports, mut is_request) = mpsc::unbounded_channel();
+        let options = SpawnOptions::new().mailbox(Mailbox::bounded(capacity));
+        let actor = b.system.spawn_with(options, Classifies(reports)).unwrap();
+        b.links.expose("classifies", &actor).unwrap();
+        let remote = a.remote(&b, "classifies");
+
+        let long = || "x".repeat(1 << 20);
+        remote.try_tell(Msg::Note(0)).unwrap();
+        assert_eq!(soon(is_request.recv()).await, Some(false), "alone");
+        remote
+            .try_tell_with(Msg::Note(0), MessageContext::new())
+            .unwrap();
+        assert_eq!(soon(is_request.recv()).await, Some(false), "with a context");
+        soon(remote.tell(Msg::Text(long()))).await.unwrap();
+        assert_eq!(soon(is_request.recv()).await, Some(false), "long");
+        let asked = remote.ask(|reply| Msg::Echo(long(), reply));
+        soon(asked).await.unwrap_err();
+        assert_eq!(soon(is_request.recv()).await, Some(true), "long");
+
+        let batch = [false, true, false, false, true, true, false];
+        for has_reply in batch {
+            let message = match has_reply {
+                true => Msg::Forget(Reply::from_fn(drop)),
+                false => Msg::Note(0),
+            };
+            remote.try_tell(message).unwrap();
+        }
+        for has_reply in batch {
+            assert_eq!(soon(is_request.recv()).await, Some(has_reply), "{capacity}");
+        }
+    }
 }

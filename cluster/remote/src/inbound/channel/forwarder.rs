@@ -61,7 +61,10 @@ pub(super) struct Waiting<M> {
 }
 
 pub(super) enum Message<M> {
-    Decoded(M),
+    Decoded {
+        message: M,
+        has_reply: bool,
+    },
     /// A message that is too large for the reader to decode.
     Encoded(Bytes, Decode<M>),
 }
@@ -143,8 +146,8 @@ impl<M: Send + 'static> Forwarder<M> {
                 return;
             };
 
-            let message = match waiting.message {
-                Message::Decoded(message) => message,
+            let (message, has_reply) = match waiting.message {
+                Message::Decoded { message, has_reply } => (message, has_reply),
                 Message::Encoded(payload, decode) => {
                     let decoded = self.decode_elsewhere(payload.clone(), decode).await;
                     let (message, has_reply) = match decoded {
@@ -159,7 +162,7 @@ impl<M: Send + 'static> Forwarder<M> {
                     // Only the decoding reveals whether the sender waits for a reply.
                     let context = waiting.context.take();
                     waiting.context = context.map(|context| context.from_elsewhere(has_reply));
-                    message
+                    (message, has_reply)
                 }
             };
 
@@ -167,7 +170,8 @@ impl<M: Send + 'static> Forwarder<M> {
             // backlog.
             match &self.mailbox.target {
                 Receiver::Actor(actor) => {
-                    let telling = actor.tell(message, waiting.context, &self.mailbox.answering);
+                    let answering = &self.mailbox.answering;
+                    let telling = actor.tell(message, waiting.context, has_reply, answering);
                     if let Err(error) = telling.await {
                         if let Some(outcome) = waiting.outcome {
                             outcome.reject(&error);
@@ -177,7 +181,8 @@ impl<M: Send + 'static> Forwarder<M> {
                 }
                 // An endpoint has no waiting `tell`, so the message is offered repeatedly.
                 Receiver::Endpoint(endpoint) => {
-                    self.offer(&**endpoint, message, waiting.context, waiting.sequence)
+                    let context = waiting.context;
+                    self.offer(&**endpoint, message, context, has_reply, waiting.sequence)
                         .await;
                 }
             }
@@ -191,6 +196,7 @@ impl<M: Send + 'static> Forwarder<M> {
         endpoint: &dyn Endpoint<M>,
         message: M,
         context: Option<MessageContext>,
+        has_reply: bool,
         sequence: u64,
     ) {
         /// Counts a message whose link ends while it waits.
@@ -205,7 +211,9 @@ impl<M: Send + 'static> Forwarder<M> {
         }
         let mut held = Held(Some(message), &self.mailbox.answering);
         while let Some(message) = held.0.take() {
-            held.0 = self.mailbox.try_tell(message, context.as_ref(), sequence);
+            held.0 = self
+                .mailbox
+                .try_tell(message, context.as_ref(), has_reply, sequence);
             match held.0 {
                 Some(_) => endpoint.capacity().await,
                 None => tokio::task::coop::consume_budget().await,
@@ -276,7 +284,7 @@ impl<M> Drop for Forwarder<M> {
 
         // The sending node fails these asks when it loses the link.
         for waiting in backlog {
-            if let Message::Decoded(message) = waiting.message {
+            if let Message::Decoded { message, .. } = waiting.message {
                 drop_refused(message, AskError::Disconnected);
             }
         }

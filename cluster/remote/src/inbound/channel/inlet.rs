@@ -6,19 +6,21 @@
 use std::{
     any::Any,
     collections::VecDeque,
+    iter::from_fn,
     pin::Pin,
     sync::Arc,
     task::{Context, Poll},
 };
 
-use treewarden_runtime::{ActorRef, AskError, MessageContext, Tell, TellError};
+use treewarden_runtime::{ActorRef, AskError, MessageContext, Tell, TellError, plumbing::guest};
 
 use super::mailbox::drop_refused;
 use crate::{counters::LinkCount, inbound::Answering};
 
 type Told<M> = Result<(), TellError<M>>;
 
-/// The methods of [`ActorRef`] that a channel uses.
+/// The methods of [`ActorRef`] that a channel uses. A message that has a reply is queued as the
+/// request of an ask, and any other as a tell.
 pub(crate) trait Inlet<M>: Send + Sync {
     fn path(&self) -> Arc<str>;
 
@@ -32,16 +34,17 @@ pub(crate) trait Inlet<M>: Send + Sync {
     /// Continues with `successor`, if that is the address of an actor with the same messages.
     fn replace(&mut self, successor: &dyn Any);
 
-    fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M>;
+    fn try_tell(&self, message: M, context: Option<&MessageContext>, has_reply: bool) -> Told<M>;
 
-    /// `has_reply` is `true` if any of the messages has one.
-    fn try_tell_all(&self, messages: &mut VecDeque<M>, has_reply: bool) -> Told<M>;
+    /// `has_reply` has an entry for each of the messages.
+    fn try_tell_all(&self, messages: &mut VecDeque<M>, has_reply: &[bool]) -> Told<M>;
 
     /// Waits for capacity. A message whose link ends first is counted in `answering`.
     fn tell<'a>(
         &'a self,
         message: M,
         context: Option<MessageContext>,
+        has_reply: bool,
         answering: &'a Answering,
     ) -> Pin<Box<dyn Future<Output = Told<M>> + Send + 'a>>;
 }
@@ -65,16 +68,17 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
         }
     }
 
-    fn try_tell(&self, message: M, context: Option<&MessageContext>) -> Told<M> {
-        self.try_tell_request(message, context.map(MessageContext::once_more))
+    fn try_tell(&self, message: M, context: Option<&MessageContext>, has_reply: bool) -> Told<M> {
+        let context = context.map(MessageContext::once_more);
+        guest::try_pass_on(self, message, context, has_reply)
     }
 
-    fn try_tell_all(&self, messages: &mut VecDeque<M>, has_reply: bool) -> Told<M> {
-        if !has_reply {
+    fn try_tell_all(&self, messages: &mut VecDeque<M>, has_reply: &[bool]) -> Told<M> {
+        if !has_reply.contains(&true) {
             return Self::try_tell_all(self, messages);
         }
-        while let Some(message) = messages.pop_front() {
-            self.try_tell_request(message, None)?;
+        for (&has_reply, message) in has_reply.iter().zip(from_fn(|| messages.pop_front())) {
+            guest::try_pass_on(self, message, None, has_reply)?;
         }
         Ok(())
     }
@@ -83,10 +87,11 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
         &'a self,
         message: M,
         context: Option<MessageContext>,
+        has_reply: bool,
         answering: &'a Answering,
     ) -> Pin<Box<dyn Future<Output = Told<M>> + Send + 'a>> {
         Box::pin(Telling {
-            telling: Some(self.tell_request(message, context)),
+            telling: Some(guest::pass_on(self, message, context, has_reply)),
             answering,
         })
     }

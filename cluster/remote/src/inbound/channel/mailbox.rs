@@ -41,10 +41,11 @@ impl<M: Send + 'static> Mailbox<M> {
         &self,
         message: M,
         context: Option<&MessageContext>,
+        has_reply: bool,
         sequence: u64,
     ) -> Option<M> {
         let told = match &self.target {
-            Receiver::Actor(actor) => match actor.try_tell(message, context) {
+            Receiver::Actor(actor) => match actor.try_tell(message, context, has_reply) {
                 Err(TellError::Full(message)) if !actor.is_full_final() => return Some(message),
                 told => told,
             },

@@ -164,24 +164,29 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         })
     }
 
-    /// Decodes up to [`TOGETHER`] messages, and stops after an undecodable one.
+    /// Decodes up to [`TOGETHER`] messages, and stops after an undecodable one. Records for each
+    /// whether it has a reply.
     fn decode_some(
         messages: &mut MessagesIter<'_>,
         decoded: &mut VecDeque<M>,
+        has_reply: &mut [bool; TOGETHER],
     ) -> Result<(), CodecError> {
-        for payload in messages.take(TOGETHER) {
-            decoded.push_back(decode::<W, M>(payload)?);
+        for (has_reply, payload) in has_reply.iter_mut().zip(messages) {
+            let message;
+            (message, *has_reply) = wire::has_reply(|| decode::<W, M>(payload));
+            decoded.push_back(message?);
         }
         Ok(())
     }
 
     /// Passes decoded messages to the mailbox until it is full. The rest stay in `decoded`.
-    fn hand_in(&self, actor: &dyn Inlet<M>, decoded: &mut VecDeque<M>, has_reply: bool) {
+    fn hand_in(&self, actor: &dyn Inlet<M>, decoded: &mut VecDeque<M>, has_reply: &[bool]) {
         // Only this reader starts a forwarder. A running one holds earlier messages.
         if self.forwarder.is_at_work() {
             return;
         }
-        while let Err(error) = actor.try_tell_all(decoded, has_reply) {
+        let of_last = |count: usize| &has_reply[has_reply.len() - count..];
+        while let Err(error) = actor.try_tell_all(decoded, of_last(decoded.len())) {
             match error {
                 TellError::Full(message) if !actor.is_full_final() => {
                     return decoded.push_front(message);
@@ -254,13 +259,13 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         let mut left = messages.count();
         let mut decoded = VecDeque::with_capacity(TOGETHER);
         while left > 0 {
-            let (decoding, has_reply) =
-                wire::has_reply(|| Self::decode_some(&mut rest, &mut decoded));
+            let mut has_reply = [false; TOGETHER];
+            let decoding = Self::decode_some(&mut rest, &mut decoded, &mut has_reply);
             let count = decoded.len();
             left -= count;
             self.received += count as u64;
             if let Receiver::Actor(actor) = &self.mailbox().target {
-                self.hand_in(&**actor, &mut decoded, has_reply);
+                self.hand_in(&**actor, &mut decoded, &has_reply[..count]);
             }
 
             // The mailbox has accepted or rejected these messages. The rest go to the backlog, and
@@ -269,9 +274,13 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             self.taken(taken as u32, lengths.by_ref().take(taken).sum());
             if !decoded.is_empty() {
                 let first = self.received - decoded.len() as u64;
-                let waiting = decoded.drain(..).zip(first..).zip(&mut lengths);
+                let messages = decoded.drain(..).zip(&has_reply[taken..]);
+                let waiting = messages
+                    .map(|(message, &has_reply)| Message::Decoded { message, has_reply })
+                    .zip(first..)
+                    .zip(&mut lengths);
                 let waiting = waiting.map(|((message, sequence), bytes)| Waiting {
-                    message: Message::Decoded(message),
+                    message,
                     context: None,
                     outcome: None,
                     sequence,
@@ -302,9 +311,11 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             return Ok(None);
         };
         let sequence = arrived.sequence;
-        let decoded = decode_with(&mut arrived.context, || {
-            self.mailbox().decoding(|| decode::<W, M>(payload))
-        });
+        let (decoded, has_reply) =
+            wire::has_reply(|| self.mailbox().decoding(|| decode::<W, M>(payload)));
+        if let Some(context) = arrived.context.take() {
+            arrived.context = Some(context.from_elsewhere(has_reply));
+        }
         let message = match decoded {
             Ok(message) => message,
             Err(error) => {
@@ -321,7 +332,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         } else {
             match self
                 .mailbox()
-                .try_tell(message, arrived.context.as_ref(), sequence)
+                .try_tell(message, arrived.context.as_ref(), has_reply, sequence)
             {
                 // The mailbox is full.
                 Some(message) => message,
@@ -332,7 +343,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             }
         };
         Ok(self.forwarder.line_up([Waiting {
-            message: Message::Decoded(message),
+            message: Message::Decoded { message, has_reply },
             context: arrived.context,
             outcome: arrived.outcome,
             sequence,
@@ -366,14 +377,4 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
     fn close(self: Box<Self>) {
         self.forwarder.close();
     }
-}
-
-/// Decodes a message, and records in its context whether the sender waits for a reply.
-fn decode_with<R>(context: &mut Option<MessageContext>, decode: impl FnOnce() -> R) -> R {
-    let Some(arrived) = context.take() else {
-        return decode();
-    };
-    let (decoded, has_reply) = wire::has_reply(decode);
-    *context = Some(arrived.from_elsewhere(has_reply));
-    decoded
 }
