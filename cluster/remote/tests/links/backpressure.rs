@@ -320,6 +320,26 @@ async fn refusal_of_a_fair_mailbox_is_counted_once() {
     assert_eq!(fair.mailbox_load().refused.total(), 4);
 }
 
+#[tokio::test]
+async fn later_messages_follow_a_name_although_earlier_ones_wait() {
+    const EARLIER: u64 = 10;
+    let (a, b, gate) = slow_pair().await;
+    let (slow, quick) = (a.remote(&b, "slow"), a.remote(&b, "quick"));
+    for number in 0..EARLIER {
+        soon(slow.tell(Msg::Note(number))).await.unwrap();
+    }
+    // The link keeps the order, so the receiver has read the tells after this round trip.
+    soon(quick.ask(Msg::Noted)).await.unwrap();
+
+    assert!(b.links.withdraw("slow"));
+    b.expose("slow", Recorder::default());
+    soon(slow.tell(Msg::Note(EARLIER))).await.unwrap();
+    soon(quick.ask(Msg::Noted)).await.unwrap();
+
+    gate.add_permits(100);
+    assert_eq!(soon(slow.ask(Msg::Noted)).await, Ok(vec![EARLIER]));
+}
+
 /// Returns how long `b` takes to refuse many channels, each with one tell.
 async fn time_refusals(a: &Node, b: &Node) -> Duration {
     let started = Instant::now();
@@ -348,10 +368,10 @@ async fn pending_asks_do_not_slow_down_refusals() {
     assert!(are_pending());
     soon(r.ask(Msg::Noted)).await.unwrap();
 
-    // A search through all asks for each refusal takes about a hundred times as long.
+    // A search through all asks for each refusal takes about twenty times as long.
     let beside_asks = time_refusals(&a, &b).await;
     assert!(
-        beside_asks < alone * 10 + Duration::from_secs(2),
+        beside_asks < alone * 5 + Duration::from_secs(2),
         "{beside_asks:?} instead of {alone:?}"
     );
     assert!(are_pending());

@@ -28,6 +28,7 @@ use crate::{
     codec::{CodecError, shared_bytes::decoding},
     counters::LinkCount,
     credit::{Returns, Window},
+    frame::Frame,
     inbound::{Answering, endpoint::Endpoint, receipts::Outcome},
 };
 use treewarden_base::sync::MutexExt;
@@ -36,7 +37,9 @@ use treewarden_base::sync::MutexExt;
 pub(crate) type Forwarding = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 pub(super) struct Forwarder<M> {
-    pub(super) mailbox: Mailbox<M>,
+    /// The number of the channel.
+    number: u32,
+    answering: Arc<Answering>,
     /// Whether the forwarder is running. It is written under the lock, and only the reader sets it.
     is_at_work: AtomicBool,
     state: Mutex<State<M>>,
@@ -52,6 +55,8 @@ struct State<M> {
 }
 
 pub(super) struct Waiting<M> {
+    /// The receiver that had the name when the message arrived.
+    pub(super) mailbox: Arc<Mailbox<M>>,
     pub(super) message: Message<M>,
     pub(super) context: Option<MessageContext>,
     /// Present if the message must be acknowledged.
@@ -73,9 +78,10 @@ type Decode<M> = fn(&[u8]) -> Result<M, CodecError>;
 
 // Methods for the reader.
 impl<M: Send + 'static> Forwarder<M> {
-    pub(super) fn new(mailbox: Mailbox<M>, returns: Returns) -> Arc<Self> {
+    pub(super) fn new(number: u32, answering: Arc<Answering>, returns: Returns) -> Arc<Self> {
         Arc::new(Self {
-            mailbox,
+            number,
+            answering,
             is_at_work: AtomicBool::new(false),
             state: Mutex::new(State {
                 returns,
@@ -118,8 +124,22 @@ impl<M: Send + 'static> Forwarder<M> {
         let is_empty = !self.is_at_work.load(Ordering::Relaxed);
         drop(state);
         if is_empty {
-            self.mailbox.say_closed();
+            self.say_closed();
         }
+    }
+
+    pub(super) fn grant(&self, grant: Window) {
+        self.answering.send(&Frame::Credit {
+            channel: self.number,
+            messages: grant.messages,
+            bytes: grant.bytes,
+        });
+    }
+
+    fn say_closed(&self) {
+        self.answering.send(&Frame::Closed {
+            channel: self.number,
+        });
     }
 }
 
@@ -141,11 +161,12 @@ impl<M: Send + 'static> Forwarder<M> {
                 // `close` leaves the confirmation to a running forwarder, because `Closed` promises
                 // that all messages have reached the mailbox.
                 if closed {
-                    self.mailbox.say_closed();
+                    self.say_closed();
                 }
                 return;
             };
 
+            let mailbox = &*waiting.mailbox;
             let (message, has_reply) = match waiting.message {
                 Message::Decoded { message, has_reply } => (message, has_reply),
                 Message::Encoded(payload, decode) => {
@@ -153,7 +174,7 @@ impl<M: Send + 'static> Forwarder<M> {
                     let (message, has_reply) = match decoded {
                         Ok(decoded) => decoded,
                         Err(error) => {
-                            self.mailbox.undecodable(waiting.sequence, &payload, &error);
+                            mailbox.undecodable(waiting.sequence, &payload, &error);
                             self.forwarded(waiting.bytes);
                             continue;
                         }
@@ -168,22 +189,28 @@ impl<M: Send + 'static> Forwarder<M> {
 
             // Credit returns only after the mailbox has taken the message, which bounds the
             // backlog.
-            match &self.mailbox.target {
+            match &mailbox.target {
                 Receiver::Actor(actor) => {
-                    let answering = &self.mailbox.answering;
-                    let telling = actor.tell(message, waiting.context, has_reply, answering);
+                    let telling = actor.tell(message, waiting.context, has_reply, &self.answering);
                     if let Err(error) = telling.await {
                         if let Some(outcome) = waiting.outcome {
                             outcome.reject(&error);
                         }
-                        self.mailbox.not_told(error, waiting.sequence);
+                        mailbox.not_told(error, waiting.sequence);
                     }
                 }
                 // An endpoint has no waiting `tell`, so the message is offered repeatedly.
                 Receiver::Endpoint(endpoint) => {
                     let context = waiting.context;
-                    self.offer(&**endpoint, message, context, has_reply, waiting.sequence)
-                        .await;
+                    Self::offer(
+                        mailbox,
+                        &**endpoint,
+                        message,
+                        context,
+                        has_reply,
+                        waiting.sequence,
+                    )
+                    .await;
                 }
             }
             self.forwarded(waiting.bytes);
@@ -192,7 +219,7 @@ impl<M: Send + 'static> Forwarder<M> {
 
     /// Offers a message to an endpoint until it is taken or refused.
     async fn offer(
-        &self,
+        mailbox: &Mailbox<M>,
         endpoint: &dyn Endpoint<M>,
         message: M,
         context: Option<MessageContext>,
@@ -209,11 +236,9 @@ impl<M: Send + 'static> Forwarder<M> {
                 }
             }
         }
-        let mut held = Held(Some(message), &self.mailbox.answering);
+        let mut held = Held(Some(message), &mailbox.answering);
         while let Some(message) = held.0.take() {
-            held.0 = self
-                .mailbox
-                .try_tell(message, context.as_ref(), has_reply, sequence);
+            held.0 = mailbox.try_tell(message, context.as_ref(), has_reply, sequence);
             match held.0 {
                 Some(_) => endpoint.capacity().await,
                 None => tokio::task::coop::consume_budget().await,
@@ -236,8 +261,8 @@ impl<M: Send + 'static> Forwarder<M> {
                 }
             }
         }
-        let mut being_decoded = BeingDecoded(Some(&self.mailbox.answering));
-        let answering = self.mailbox.answering.clone();
+        let mut being_decoded = BeingDecoded(Some(&self.answering));
+        let answering = self.answering.clone();
         let work = move || {
             let decode = || decoding(payload.clone(), || decode(&payload));
             let (decoded, has_reply) = wire::receive(answering, || wire::has_reply(decode));
@@ -262,22 +287,21 @@ impl<M: Send + 'static> Forwarder<M> {
         granted.messages = granted.messages.saturating_add(grant.messages);
         granted.bytes = granted.bytes.saturating_add(grant.bytes);
         drop(state);
-        self.mailbox.grant(grant);
+        self.grant(grant);
     }
 }
 
 impl<M> Drop for Forwarder<M> {
     fn drop(&mut self) {
         let backlog = std::mem::take(&mut self.state.locked().backlog);
-        self.mailbox
-            .answering
+        self.answering
             .counters()
             .add(LinkCount::MessagesDiscarded, backlog.len() as u64);
-        if let Receiver::Actor(actor) = &self.mailbox.target
-            && !backlog.is_empty()
+        if let Some(first) = backlog.front()
+            && let Receiver::Actor(actor) = &first.mailbox.target
         {
             tracing::warn!(
-                path = %actor.path(), node = %self.mailbox.answering.caller, messages = backlog.len(),
+                path = %actor.path(), node = %self.answering.caller, messages = backlog.len(),
                 "messages from another node were discarded: their link ended while the mailbox was full"
             );
         }

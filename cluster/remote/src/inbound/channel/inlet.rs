@@ -31,8 +31,8 @@ pub(crate) trait Inlet<M>: Send + Sync {
     /// whether the overflow policy is to wait.
     fn is_full_final(&self) -> bool;
 
-    /// Continues with `successor`, if that is the address of an actor with the same messages.
-    fn replace(&mut self, successor: &dyn Any);
+    /// Returns the inlet of `successor`, if that is the address of an actor with the same messages.
+    fn of_successor(&self, successor: &dyn Any) -> Option<Box<dyn Inlet<M>>>;
 
     fn try_tell(&self, message: M, context: Option<&MessageContext>, has_reply: bool) -> Told<M>;
 
@@ -62,10 +62,8 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
         self.mailbox_load().refused.total() > 0
     }
 
-    fn replace(&mut self, successor: &dyn Any) {
-        if let Some(successor) = successor.downcast_ref::<Self>() {
-            *self = successor.clone();
-        }
+    fn of_successor(&self, successor: &dyn Any) -> Option<Box<dyn Inlet<M>>> {
+        Some(Box::new(successor.downcast_ref::<Self>()?.clone()))
     }
 
     fn try_tell(&self, message: M, context: Option<&MessageContext>, has_reply: bool) -> Told<M> {

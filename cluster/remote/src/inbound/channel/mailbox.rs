@@ -1,4 +1,4 @@
-//! The mailbox of a channel, and the credit and nack frames that the sending node receives for it.
+//! The mailbox of a channel, and the nack frames that the sending node receives for it.
 //!
 //! Both the reader and the forwarder drop rejected messages here, which fails their asks with the
 //! reason.
@@ -15,7 +15,6 @@ use super::inlet::Inlet;
 use crate::{
     codec::CodecError,
     counters::LinkCount,
-    credit::Window,
     frame::{Frame, Nack},
     inbound::{
         Answering,
@@ -28,6 +27,7 @@ pub(crate) enum Receiver<M> {
     Endpoint(Arc<dyn Endpoint<M>>),
 }
 
+/// One receiver of a channel. The channel gets another when its name passes to another actor.
 pub(super) struct Mailbox<M> {
     /// The number of the channel.
     pub(super) number: u32,
@@ -118,20 +118,6 @@ impl<M: Send + 'static> Mailbox<M> {
             channel: self.number,
             sequence,
             reason,
-        });
-    }
-
-    pub(super) fn grant(&self, grant: Window) {
-        self.answering.send(&Frame::Credit {
-            channel: self.number,
-            messages: grant.messages,
-            bytes: grant.bytes,
-        });
-    }
-
-    pub(super) fn say_closed(&self) {
-        self.answering.send(&Frame::Closed {
-            channel: self.number,
         });
     }
 }

@@ -13,7 +13,7 @@
 //! | `mod` | The reader's side: charges credit, decodes, and tries the mailbox |
 //! | `decoder` | Runs the user's decoder, and handles the replies that it drops |
 //! | `forwarder` | Messages that have to wait or are slow to decode |
-//! | `mailbox` | Mailbox access for both, and the frames sent back |
+//! | `mailbox` | Mailbox access for both, and the nacks sent back |
 //! | `inlet` | The address of the actor, behind a trait |
 
 mod decoder;
@@ -51,7 +51,7 @@ pub(crate) use mailbox::{Receiver, verdict_over};
 /// link.
 pub(crate) trait Inbound: Send {
     /// Continues with the actor that is now exposed as `name`, and returns it. Without such an
-    /// actor, or while earlier messages wait in the backlog, the channel keeps its actor.
+    /// actor, the channel keeps its own. Messages in the backlog still go to the earlier actor.
     fn follow_name(&mut self, name: &str, exposures: &Exposures) -> Option<Arc<dyn Exposed>>;
 
     /// Delivers a batch of messages. The caller must poll a returned future.
@@ -78,7 +78,8 @@ pub(crate) trait Inbound: Send {
 
 /// Messages arrive as `W` and go to the mailbox as `M`: the same type, or a later version of it.
 pub(crate) struct Channel<W, M> {
-    /// The forwarder, which also owns the mailbox.
+    /// The receiver of the messages that arrive now.
+    mailbox: Arc<Mailbox<M>>,
     forwarder: Arc<Forwarder<M>>,
     arrives: PhantomData<fn(W)>,
     /// The number of messages received.
@@ -102,11 +103,6 @@ struct Arrived {
 }
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
-    #[inline]
-    fn mailbox(&self) -> &Mailbox<M> {
-        &self.forwarder.mailbox
-    }
-
     /// Numbers a message and charges its credit. Returns `None` for a delivery attempt that must
     /// not enter the mailbox, such as a duplicate.
     fn arrive(
@@ -142,7 +138,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
 
             // The receipt acknowledges the message when its handler has returned. Without an
             // outcome, `receive` has taken care of the reply, and only the credit must be returned.
-            let Some(outcome) = self.mailbox().answering.receive(attempt, deadline) else {
+            let Some(outcome) = self.mailbox.answering.receive(attempt, deadline) else {
                 self.taken(1, bytes);
                 return Ok(None);
             };
@@ -193,7 +189,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
                 }
                 error => {
                     let sequence = self.received - decoded.len() as u64 - 1;
-                    self.mailbox().not_told(error, sequence);
+                    self.mailbox.not_told(error, sequence);
                 }
             }
         }
@@ -201,16 +197,17 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
 
     pub(crate) fn new(number: u32, target: Receiver<M>, answering: Arc<Answering>) -> Self {
         let (credit, returns, extra) = ReceiveCredit::new(answering.window());
-        let mailbox = Mailbox {
-            number,
-            target,
-            answering,
-        };
+        let forwarder = Forwarder::new(number, answering.clone(), returns.clone());
         if let Some(extra) = extra {
-            mailbox.grant(extra);
+            forwarder.grant(extra);
         }
         Self {
-            forwarder: Forwarder::new(mailbox, returns.clone()),
+            mailbox: Arc::new(Mailbox {
+                number,
+                target,
+                answering,
+            }),
+            forwarder,
             arrives: PhantomData,
             received: 0,
             credit,
@@ -222,26 +219,29 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
     fn taken(&mut self, messages: u32, bytes: usize) {
         if let Some(grant) = self.returns.take(messages, bytes) {
             self.credit.granted(grant);
-            self.mailbox().grant(grant);
+            self.forwarder.grant(grant);
         }
     }
 }
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
     fn follow_name(&mut self, name: &str, exposures: &Exposures) -> Option<Arc<dyn Exposed>> {
-        // A running forwarder holds the only other reference.
-        let Receiver::Actor(actor) = &mut Arc::get_mut(&mut self.forwarder)?.mailbox.target else {
+        let Receiver::Actor(actor) = &self.mailbox.target else {
             return None;
         };
         let successor = exposures.find_for(name, W::NAME, W::VERSION).ok()?;
-        actor.replace(successor.actor());
+        self.mailbox = Arc::new(Mailbox {
+            number: self.mailbox.number,
+            target: Receiver::Actor(actor.of_successor(successor.actor())?),
+            answering: self.mailbox.answering.clone(),
+        });
         Some(successor)
     }
 
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun> {
         // Batching gains nothing for one message, and an endpoint takes messages only one at a
         // time. The messages of a batch have no context.
-        if messages.count() == 1 || matches!(self.mailbox().target, Receiver::Endpoint(_)) {
+        if messages.count() == 1 || matches!(self.mailbox.target, Receiver::Endpoint(_)) {
             let mut forwarding = None;
             for payload in messages {
                 forwarding = self.deliver(payload, None)?.or(forwarding);
@@ -264,7 +264,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             let count = decoded.len();
             left -= count;
             self.received += count as u64;
-            if let Receiver::Actor(actor) = &self.mailbox().target {
+            if let Receiver::Actor(actor) = &self.mailbox.target {
                 self.hand_in(&**actor, &mut decoded, &has_reply[..count]);
             }
 
@@ -280,6 +280,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
                     .zip(first..)
                     .zip(&mut lengths);
                 let waiting = waiting.map(|((message, sequence), bytes)| Waiting {
+                    mailbox: self.mailbox.clone(),
                     message,
                     context: None,
                     outcome: None,
@@ -292,7 +293,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             // The undecodable message comes after those that were decoded, so it is numbered last.
             if let Err(error) = decoding {
                 // Only an endpoint needs the payload, and its messages are not batched.
-                self.mailbox().undecodable(self.received, &[], &error);
+                self.mailbox.undecodable(self.received, &[], &error);
                 self.received += 1;
                 self.taken(1, lengths.next().unwrap_or(0));
                 left -= 1;
@@ -312,14 +313,14 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         };
         let sequence = arrived.sequence;
         let (decoded, has_reply) =
-            wire::has_reply(|| self.mailbox().decoding(|| decode::<W, M>(payload)));
+            wire::has_reply(|| self.mailbox.decoding(|| decode::<W, M>(payload)));
         if let Some(context) = arrived.context.take() {
             arrived.context = Some(context.from_elsewhere(has_reply));
         }
         let message = match decoded {
             Ok(message) => message,
             Err(error) => {
-                self.mailbox().undecodable(sequence, payload, &error);
+                self.mailbox.undecodable(sequence, payload, &error);
                 self.taken(1, bytes);
                 return Ok(None);
             }
@@ -331,7 +332,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             message
         } else {
             match self
-                .mailbox()
+                .mailbox
                 .try_tell(message, arrived.context.as_ref(), has_reply, sequence)
             {
                 // The mailbox is full.
@@ -343,6 +344,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             }
         };
         Ok(self.forwarder.line_up([Waiting {
+            mailbox: self.mailbox.clone(),
             message: Message::Decoded { message, has_reply },
             context: arrived.context,
             outcome: arrived.outcome,
@@ -365,6 +367,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         let arrived = self.arrive(bytes, context)?;
         Ok(arrived.and_then(|arrived| {
             self.forwarder.line_up([Waiting {
+                mailbox: self.mailbox.clone(),
                 message: Message::Encoded(payload, decode::<W, M>),
                 context: arrived.context,
                 outcome: arrived.outcome,
