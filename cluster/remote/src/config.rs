@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use treewarden_base::backoff;
+use treewarden_base::{backoff, duration::capped};
 
 use super::credit::Window;
 
@@ -138,7 +138,7 @@ impl LinkConfig {
     pub(crate) fn backoff(&self, failures: u32) -> Duration {
         match failures {
             0 => Duration::ZERO,
-            n => backoff::grown(self.backoff_min, self.backoff_max, 2.0, n),
+            n => capped(backoff::grown(self.backoff_min, self.backoff_max, 2.0, n)),
         }
     }
 }

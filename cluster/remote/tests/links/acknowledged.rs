@@ -318,3 +318,19 @@ async fn delivery_on_a_refused_link_is_not_handled() {
         "{refused:?}"
     );
 }
+
+#[tokio::test]
+async fn endless_backoff_ends_a_delivery_after_one_attempt() {
+    let world = World::default();
+    let mut spec = Spec::default();
+    spec.config.backoff_min = Duration::MAX;
+    spec.config.backoff_max = Duration::MAX;
+    let a = Node::start_with(&world, id("a", 1), spec).await;
+    let b = Node::start(&world, "b").await;
+
+    let delivered = soon(a.remote(&b, "nobody").deliver(Msg::Note(0))).await;
+    assert!(matches!(
+        delivered,
+        Err(DeliveryError::NotHandled { attempts: 1, .. })
+    ));
+}
