@@ -36,7 +36,11 @@ pub(crate) struct Waiting {
 
 /// The state that a waiting sender polls for its outcome.
 #[derive(Debug)]
-pub(crate) struct Ticket(Mutex<State>);
+pub(crate) struct Ticket {
+    /// The numbers in a wait queue ascend, so that a ticket is quick to find.
+    pub(crate) number: u64,
+    state: Mutex<State>,
+}
 
 #[derive(Debug)]
 enum State {
@@ -45,25 +49,29 @@ enum State {
 }
 
 impl Ticket {
-    pub(crate) fn new() -> Arc<Self> {
-        Arc::new(Self(Mutex::new(State::Waiting(None))))
+    /// Returns the ticket for the place behind the `last` sender of a wait queue.
+    pub(crate) fn behind(last: Option<&Waiting>) -> Arc<Self> {
+        Arc::new(Self {
+            number: last.map_or(0, |last| last.ticket.number + 1),
+            state: Mutex::new(State::Waiting(None)),
+        })
     }
 
     /// Stores the outcome. The caller must wake the returned waker after releasing its locks.
     #[must_use]
     pub(crate) fn settle(&self, outcome: Result<(), Unsent>) -> Option<Waker> {
-        match std::mem::replace(&mut *self.0.locked(), State::Settled(outcome)) {
+        match std::mem::replace(&mut *self.state.locked(), State::Settled(outcome)) {
             State::Waiting(waker) => waker,
             State::Settled(_) => None,
         }
     }
 
     pub(crate) fn is_settled(&self) -> bool {
-        matches!(*self.0.locked(), State::Settled(_))
+        matches!(*self.state.locked(), State::Settled(_))
     }
 
     pub(crate) fn poll(&self, waker: &Waker) -> Poll<Result<(), Unsent>> {
-        match &mut *self.0.locked() {
+        match &mut *self.state.locked() {
             State::Settled(outcome) => Poll::Ready(*outcome),
             State::Waiting(Some(known)) if known.will_wake(waker) => Poll::Pending,
             State::Waiting(known) => {

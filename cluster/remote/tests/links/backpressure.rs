@@ -8,7 +8,9 @@ use std::{
 };
 
 use tokio::{sync::Semaphore, task::JoinSet};
-use treewarden_remote::{LinkConfig, LinkCount, RemoteAskError, RemoteTellError, Window};
+use treewarden_remote::{
+    LinkConfig, LinkCount, RemoteAskError, RemoteTell, RemoteTellError, Window,
+};
 use treewarden_runtime::{AskError, Mailbox, SpawnOptions};
 
 use super::support::*;
@@ -375,4 +377,25 @@ async fn pending_asks_do_not_slow_down_refusals() {
         "{beside_asks:?} instead of {alone:?}"
     );
     assert!(are_pending());
+}
+
+#[tokio::test]
+async fn waiting_senders_leave_quickly_in_any_order() {
+    const SENDERS: u64 = 50_000;
+    let (_a, _b, r) = pair().await;
+    while r.try_tell(Msg::Note(0)).is_ok() {}
+
+    // Nothing here yields, so the link does not open.
+    let line_up = || Vec::from_iter((0..SENDERS).map(|number| r.tell(Msg::Note(number))));
+    let time_leaving = |tells: Vec<RemoteTell<'_, Msg>>| {
+        let started = Instant::now();
+        assert!(tells.into_iter().all(|tell| tell.cancel().is_some()));
+        started.elapsed()
+    };
+    let oldest_first = time_leaving(line_up());
+    let newest_first = time_leaving(line_up().into_iter().rev().collect());
+    assert!(
+        newest_first < oldest_first * 5 + Duration::from_secs(2),
+        "{newest_first:?} instead of {oldest_first:?}"
+    );
 }

@@ -148,12 +148,13 @@ impl Target {
                 None
             }
             Err(Unsent::Full) => {
-                let ticket = Ticket::new();
+                let line = &mut state.channel(self.slot).line;
+                let ticket = Ticket::behind(line.back());
                 let waiting = Waiting {
                     ticket: ticket.clone(),
                     outgoing,
                 };
-                state.channel(self.slot).line.push_back(waiting);
+                line.push_back(waiting);
                 state.note_waiting(self.slot);
                 Some(ticket)
             }
@@ -165,16 +166,19 @@ impl Target {
 
     /// Removes a message from the wait queue. Returns `false` if it has already left the queue.
     pub(crate) fn cancel(&self, ticket: &Arc<Ticket>) -> bool {
-        // A search for a ticket that has left the queue would pass all the waiting senders.
+        // Most tickets have left the queue by now, and need no lock.
         if ticket.is_settled() {
             return false;
         }
 
         let mut state = self.peer.locked();
         let line = &mut state.channel(self.slot).line;
+
+        // If the ticket has just left the queue, another may have its number.
         let position = line
-            .iter()
-            .position(|waiting| Arc::ptr_eq(&waiting.ticket, ticket));
+            .binary_search_by_key(&ticket.number, |waiting| waiting.ticket.number)
+            .ok()
+            .filter(|&position| Arc::ptr_eq(&line[position].ticket, ticket));
         let taken = position.and_then(|position| line.remove(position));
         drop(state);
         let is_taken = taken.is_some();
