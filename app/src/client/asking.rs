@@ -87,9 +87,8 @@ pub(crate) fn call<'a>(
     command: Bytes,
     options: CallOptions,
 ) -> BoxFuture<'a, Result<Bytes, CallError>> {
-    Box::pin(async move {
-        // If the caller is an activity, this wait does not count toward its heartbeat timeout.
-        let _waiting = Heartbeat::waiting_in_task();
+    // If the caller is an activity, this wait does not count toward its heartbeat timeout.
+    Heartbeat::excuse_in_task(Box::pin(async move {
         let to = find(shared, entity_type)?;
         let supervision = shared.get::<Supervision>();
         let pending = to.calls.start(key);
@@ -187,7 +186,7 @@ pub(crate) fn call<'a>(
         pending.finish(result.as_ref().err());
         supervision.note_activity();
         result
-    })
+    }))
 }
 
 /// Returns the context of a call, and its deadline.

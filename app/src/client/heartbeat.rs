@@ -2,9 +2,12 @@
 //!
 //! The clock stands still while the function waits for the app, such as for a commit.
 
-use std::sync::{Arc, Mutex};
+use std::future::poll_fn;
+use std::sync::{Arc, Mutex, Weak};
+use std::task::{Context, Wake, Waker};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use tokio::time::{Instant, sleep};
 use treewarden_base::sync::MutexExt;
 
@@ -23,12 +26,27 @@ struct Silence {
     /// Its length at `counted_at`.
     length: Duration,
     counted_at: Instant,
-    /// The number of the function's unfinished calls of the app.
+    /// The number of the function's futures that are waiting for the app.
     waits: usize,
 }
 
 /// Stops the clock until it is dropped.
-pub(crate) struct Waiting(Heartbeat);
+struct Waiting(Heartbeat);
+
+/// The waker of a wait for the app. It lets the clock run until the function polls that wait again.
+struct EndWait {
+    waiting: Weak<Mutex<Option<Waiting>>>,
+    task: Waker,
+}
+
+impl Wake for EndWait {
+    fn wake(self: Arc<Self>) {
+        if let Some(waiting) = self.waiting.upgrade() {
+            *waiting.locked() = None;
+        }
+        self.task.wake_by_ref();
+    }
+}
 
 impl Heartbeat {
     pub(crate) fn new() -> Self {
@@ -43,14 +61,39 @@ impl Heartbeat {
         self.update(|silence| silence.length = Duration::ZERO);
     }
 
-    pub(crate) fn waiting(&self) -> Waiting {
+    fn waiting(&self) -> Waiting {
         self.update(|silence| silence.waits += 1);
         Waiting(self.clone())
     }
 
-    /// Stops the clock of the activity that is being polled, if any.
-    pub(crate) fn waiting_in_task() -> Option<Waiting> {
-        HEARTBEAT.try_with(Self::waiting).ok()
+    /// Stops the clock while `wait` waits for the app.
+    ///
+    /// The function can keep a future without polling it, so the clock stands still only from each
+    /// poll until the next wake-up.
+    pub(crate) fn excuse<'a, T: 'a>(&self, mut wait: BoxFuture<'a, T>) -> BoxFuture<'a, T> {
+        let heartbeat = self.clone();
+        let waiting = Arc::new(Mutex::new(None));
+        Box::pin(poll_fn(move |cx| {
+            *waiting.locked() = Some(heartbeat.waiting());
+            let waker = Waker::from(Arc::new(EndWait {
+                waiting: Arc::downgrade(&waiting),
+                task: cx.waker().clone(),
+            }));
+
+            let polled = wait.as_mut().poll(&mut Context::from_waker(&waker));
+            if polled.is_ready() {
+                *waiting.locked() = None;
+            }
+            polled
+        }))
+    }
+
+    /// Like [`excuse`](Self::excuse), for the activity that is being polled, if any.
+    pub(crate) fn excuse_in_task<'a, T: 'a>(wait: BoxFuture<'a, T>) -> BoxFuture<'a, T> {
+        match HEARTBEAT.try_with(Self::clone) {
+            Ok(heartbeat) => heartbeat.excuse(wait),
+            Err(_) => wait,
+        }
     }
 
     /// Waits until the function has been silent for `limit`.

@@ -258,11 +258,8 @@ impl ActivityContext {
 
             let reporter = self.reporter.clone();
             let broadcaster = self.broadcaster.clone();
-            let sending = async move {
-                let _waiting = reporter.heartbeat.waiting();
-                broadcaster.lock().await.send(&reporter, item).await;
-            };
-            in_own_task(sending).await;
+            let sending = async move { broadcaster.lock().await.send(&reporter, item).await };
+            in_own_task(self.reporter.heartbeat.excuse(Box::pin(sending))).await;
             Ok(())
         })
     }
@@ -292,10 +289,9 @@ impl Saver {
             let at_ms = Some(now_ms());
 
             self.reporter.heartbeat.beat();
-            let _waiting = self.reporter.heartbeat.waiting();
-            self.reporter
-                .report(&Report::Progress(Saved { step, value, at_ms }))
-                .await;
+            let report = Report::Progress(Saved { step, value, at_ms });
+            let reporting = Box::pin(self.reporter.report(&report));
+            self.reporter.heartbeat.excuse(reporting).await;
             self.reporter.heartbeat.beat();
             self.reporter
                 .has_advanced

@@ -38,6 +38,8 @@ pub(super) enum Task {
     Beats(u32),
     /// Calls the entity with this key after a second.
     CallsOnce(String),
+    /// Polls a call to the entity with this key once, or else a write of its progress, and hangs.
+    Neglects(Option<String>),
     /// Fails with this text.
     Says(String),
     /// Saves a number, and reads it as a text in the next attempt. It then fails with this error, or
@@ -135,6 +137,16 @@ pub(super) async fn work(cx: ActivityContext, task: Task) -> Result<String, Acti
         Task::CallsOnce(key) => {
             sleep(SECOND).await;
             cx.of::<Probe>(&key).act(vec![note("called")]).await?;
+        }
+        Task::Neglects(key) => {
+            let mut wait = std::pin::pin!(async {
+                match key {
+                    Some(key) => _ = cx.of::<Probe>(&key).act(vec![]).await,
+                    None => _ = cx.save_progress(&1).await,
+                }
+            });
+            assert!(futures_util::poll!(&mut wait).is_pending());
+            std::future::pending::<()>().await;
         }
         Task::Says(text) => return Err(text.into()),
         Task::Misreads(_) if cx.attempt() == 1 => {

@@ -244,6 +244,23 @@ fn waiting_for_a_hung_disk_is_not_silence() {
 }
 
 #[test]
+fn wait_that_is_no_longer_polled_counts_as_silence() {
+    simulate_small(async || {
+        let options = ActivityOptions::new().heartbeat_timeout(3 * SECOND);
+        let (app, _) = start(1, options.attempts_max(1)).await;
+        let tasks = [
+            activity("a", Task::Neglects(Some("other".into()))),
+            activity("b", Task::Neglects(None)),
+        ];
+        act(&app, "k", tasks).await;
+        sleep(5 * SECOND).await;
+        let mut notes = notes(&app, "k").await;
+        notes.sort();
+        assert_eq!(notes, ["a: TimedOut", "b: TimedOut"]);
+    });
+}
+
+#[test]
 fn error_that_reads_like_a_timeout_is_a_failure_also_after_a_restart() {
     simulate_small(async || {
         let options = ActivityOptions::new().total_timeout(20 * SECOND);
