@@ -38,6 +38,8 @@ use crate::tables::{Busy, Messaging, Mover, Phase, Queue, RangeState, damage, pa
 const PAUSE: Duration = Duration::from_secs(1);
 /// A round takes no further message once it has this size.
 const ROUND_BYTES: usize = 64 << 10;
+/// What the log says about an outside call that keeps failing.
+const LIMITED_RETRIES: &str = "is retried within the limits of its options";
 
 /// The attempts of a round, in order. They send their requests when they are first polled.
 type Attempts = FuturesOrdered<Attempting>;
@@ -193,6 +195,10 @@ impl Dispatcher<'_> {
             let may_begin = !is_draining && !is_paused;
             if may_begin {
                 self.begin().await?;
+                let now = Instant::now().into_std();
+                for (id, error) in queue.with(|queue, _| queue.check_stuck(now)) {
+                    self.log_stuck(id, &error, LIMITED_RETRIES);
+                }
             }
 
             let now = Instant::now();
@@ -544,7 +550,7 @@ impl Dispatcher<'_> {
         let consequence = match attempted {
             Attempted::Failed(Cause::Unsupported, ..) => "waits for a release that can run it",
             Attempted::Failed(Cause::Quarantined, ..) => "waits until an operator releases it",
-            _ if self.terms.is_external => "is retried within the limits of its options",
+            _ if self.terms.is_external => LIMITED_RETRIES,
             _ => "is retried until it succeeds or is discarded",
         };
         let now = Instant::now().into_std();
@@ -552,14 +558,8 @@ impl Dispatcher<'_> {
         let decision = self
             .queue
             .with(|queue, _| queue.finish(id, attempted, sender, now, random));
-        if let Some((what, error)) = decision.stuck {
-            let sender = self.queue.with(|queue, _| queue.sender(id));
-            let trace_id = sender.and_then(|sender| sender.trace?.id());
-            tracing::warn!(
-                target: "treewarden::app",
-                id = format_args!("{}:{id}", self.state.range), what, error, trace_id,
-                "a delivery keeps failing; it {consequence}"
-            );
+        if let Some(error) = decision.stuck {
+            self.log_stuck(id, &error, consequence);
         }
         match decision.store {
             None => {}
@@ -574,6 +574,18 @@ impl Dispatcher<'_> {
             Some(ToStore::Dead { attempts, error }) => self.give_up(id, attempts, error).await?,
         }
         Ok(())
+    }
+
+    fn log_stuck(&self, id: u64, error: &str, consequence: &str) {
+        let (what, sender) = self
+            .queue
+            .with(|queue, _| (queue.target(id), queue.sender(id)));
+        let trace_id = sender.and_then(|sender| sender.trace?.id());
+        tracing::warn!(
+            target: "treewarden::app",
+            id = format_args!("{}:{id}", self.state.range), what, error, trace_id,
+            "a delivery keeps failing; it {consequence}"
+        );
     }
 
     /// Turns a record into a dead letter.

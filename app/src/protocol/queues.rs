@@ -134,6 +134,9 @@ pub(crate) struct Retry {
     /// Whether an operator has requested an extra attempt before the next one is due.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_extra_attempt: bool,
+    /// The Unix time of its first attempt or its last progress. Earlier releases do not store this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) since_ms: Option<u64>,
 }
 
 /// The start of the error of an attempt that has timed out. Earlier releases recognize a timeout by

@@ -110,9 +110,11 @@ impl Scheduler {
         }
     }
 
-    /// Returns when to call [`next`](Self::next) again at the latest.
+    /// Returns when to call [`next`](Self::next) and [`check_stuck`](Self::check_stuck) again at the
+    /// latest.
     pub(crate) fn next_at(&self) -> Option<Instant> {
-        let times = [self.records.next_at(), self.check_clock_at];
+        let check_stuck_at = self.stuck_checks.first().map(|(at, _)| *at);
+        let times = [self.records.next_at(), self.check_clock_at, check_stuck_at];
         times.into_iter().flatten().min()
     }
 
@@ -129,9 +131,11 @@ impl Scheduler {
         };
         let inherited = self.retries.get(&id).filter(|_| !self.is_tried(id));
         let stuck = inherited.and_then(|retry| retry.stored.stuck.clone());
+        let since = inherited.and_then(|retry| retry.inherited_since);
+        let has_failed_earlier = inherited.is_some();
         self.stuck += usize::from(stuck.is_some());
         let tried = self.tried.entry(id).or_insert(Tried {
-            since: now,
+            since: since.unwrap_or(now),
             is_in_flight: true,
             stuck,
             is_suspect,
@@ -142,6 +146,9 @@ impl Scheduler {
         });
         tried.is_in_flight = true;
         tried.is_parked = false;
+        if has_failed_earlier {
+            self.plan_stuck_check(id);
+        }
     }
 
     /// Starts the round of a record that has just begun, if its queue has rounds.

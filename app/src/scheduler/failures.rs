@@ -13,7 +13,7 @@ const STUCK_AFTER: Duration = Duration::from_secs(30);
 /// One long attempt can take more time than that, so its record also needs this many failures.
 const STUCK_LONG_ATTEMPTS: u32 = 3;
 /// After this time without progress, one failure less suffices, because the attempts may hang.
-const STUCK_LONG_AFTER: Duration = Duration::from_secs(600);
+pub(super) const STUCK_LONG_AFTER: Duration = Duration::from_secs(600);
 /// After this many attempts, a receiver that is only unavailable is retried at a steady interval,
 /// so that deliveries resume soon after an outage.
 const STEADY_RETRY_AFTER: u32 = 5;
@@ -28,12 +28,21 @@ const BREAKER_PAUSE: Duration = Duration::from_secs(1);
 /// The number of stuck records that are logged for each queue of a range.
 const LOGGED_MAX: usize = 3;
 
+/// Returns for how long an activity with this many failures must have been failing to be stuck.
+fn activity_stuck_after(failures: u32) -> Option<Duration> {
+    match STUCK_LONG_ATTEMPTS.saturating_sub(failures) {
+        0 => Some(STUCK_AFTER),
+        1 => Some(STUCK_LONG_AFTER),
+        _ => None,
+    }
+}
+
 /// What the dispatcher must do after an attempt.
 #[derive(Default)]
 pub(crate) struct Decision {
     pub(crate) store: Option<ToStore>,
-    /// The target and the error to log, if the record has just become stuck.
-    pub(crate) stuck: Option<(String, String)>,
+    /// The error to log, if the record has just become stuck.
+    pub(crate) stuck: Option<String>,
 }
 
 pub(crate) enum ToStore {
@@ -118,7 +127,7 @@ impl Scheduler {
 
                 // An outage makes many records stuck at once, so only the first few are logged.
                 if has_become_stuck && self.stuck <= LOGGED_MAX {
-                    decision.stuck = Some((self.target(id), error.clone()));
+                    decision.stuck = Some(error.clone());
                 }
                 if let AfterFailure::GiveUp { attempts } = after {
                     decision.store = Some(ToStore::Dead { attempts, error });
@@ -193,11 +202,12 @@ impl Scheduler {
 
             // A failure that is certain to repeat is reported at once, and any other only if it
             // lasts.
-            let is_slow = now >= tried.since + STUCK_LONG_AFTER;
-            let is_lasting = now >= tried.since + STUCK_AFTER
-                && (!terms.is_long
-                    || is_held
-                    || failures + u32::from(is_slow) >= STUCK_LONG_ATTEMPTS);
+            let stuck_after = if terms.is_long && !is_held {
+                activity_stuck_after(failures)
+            } else {
+                Some(STUCK_AFTER)
+            };
+            let is_lasting = stuck_after.is_some_and(|after| now >= tried.since + after);
             if is_certain || tried.stuck.is_some() || is_lasting {
                 has_become_stuck = tried.stuck.replace(error.into()).is_none();
                 self.pending.stuck += usize::from(has_become_stuck);
@@ -211,6 +221,7 @@ impl Scheduler {
                 retry.stuck = stuck;
                 retry.error = terms.is_long.then(|| error.into());
                 retry.is_timeout = terms.is_long.then_some(cause == Cause::Interrupted);
+                self.plan_stuck_check(id);
             }
 
             // These replace the usual backoff. A held record has no retry time yet. An outside
@@ -230,6 +241,40 @@ impl Scheduler {
             after,
             has_become_stuck,
         }
+    }
+
+    /// Returns when an activity becomes stuck unless it makes progress.
+    fn stuck_at(&self, id: u64) -> Option<Instant> {
+        let tried = self.tried.get(&id)?;
+        let after = activity_stuck_after(self.failures(id))?;
+        (self.terms.is_long && tried.stuck.is_none()).then(|| tried.since + after)
+    }
+
+    /// The next failure of an activity can be minutes away, so its report must not wait for that.
+    pub(super) fn plan_stuck_check(&mut self, id: u64) {
+        if let Some(at) = self.stuck_at(id) {
+            self.stuck_checks.insert((at, id));
+        }
+    }
+
+    /// Marks the activities that have become stuck since their last failure. Returns the IDs and the
+    /// errors of those to log.
+    pub(crate) fn check_stuck(&mut self, now: Instant) -> Vec<(u64, String)> {
+        let mut to_log = Vec::new();
+        while let Some(&(at, id)) = self.stuck_checks.first()
+            && at <= now
+        {
+            self.stuck_checks.pop_first();
+            if self.stuck_at(id).is_some_and(|at| at <= now)
+                && let Some(error) = self.attempt_error(id)
+                && let Some(tried) = self.pending.tried.get_mut(&id)
+            {
+                tried.stuck = Some(error.as_str().into());
+                self.stuck += 1;
+                to_log.extend((self.stuck <= LOGGED_MAX).then_some((id, error)));
+            }
+        }
+        to_log
     }
 
     fn retry_steadily(&mut self, id: u64, now: Instant, random: u64) {

@@ -33,6 +33,8 @@ pub(crate) struct Pending {
     pub(super) tried: BTreeMap<u64, Tried>,
     pub(super) pipelines: Pipelines,
     pub(super) stuck: usize,
+    /// When activities become stuck without a further failure. An entry can be out of date.
+    pub(super) stuck_checks: BTreeSet<(Instant, u64)>,
     /// The number of records that have ended after an attempt.
     pub(super) finished: usize,
     /// The records that have ended during the first read of the journal. `None` after that read.
@@ -56,6 +58,7 @@ pub(crate) struct Inherited {
 }
 
 pub(super) struct Tried {
+    /// The time of its first attempt, or of its last progress.
     pub(super) since: Instant,
     pub(super) is_in_flight: bool,
     /// The last error, if the record is stuck.
@@ -91,6 +94,7 @@ impl Pending {
             tried: BTreeMap::new(),
             pipelines: Pipelines::default(),
             stuck: 0,
+            stuck_checks: BTreeSet::new(),
             finished: 0,
             ended: Some(HashSet::new()),
             stale_copies: Vec::new(),

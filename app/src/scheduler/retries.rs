@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use treewarden_persistence::actor::cbor;
 use treewarden_persistence::outbox::plumbing::{AfterFailure, numbers};
 
-use super::Pending;
+use super::{Pending, STUCK_LONG_AFTER};
 use crate::base::{DELAY_MAX, Now};
 use crate::protocol::{Cause, Retry};
 
@@ -23,6 +23,8 @@ pub(super) struct Retrying {
     /// Its times are set only when it is encoded.
     pub(super) stored: Retry,
     pub(super) due: Option<Instant>,
+    /// The `since` of an earlier owner, with which this one continues.
+    pub(super) inherited_since: Option<Instant>,
 }
 
 impl Pending {
@@ -132,7 +134,7 @@ impl Pending {
         if has_changed {
             *self.change_retry(id) = Retrying {
                 stored: cleared,
-                due: None,
+                ..Retrying::default()
             };
         }
         has_changed
@@ -157,15 +159,22 @@ impl Pending {
 
     /// Returns the payload of a record's `tried` event, if it needs one.
     pub(crate) fn tried_event(&self, id: u64, now: Now) -> Option<Vec<u8>> {
-        let Retrying { stored, due } = self.retries.get(&id)?;
-        let wait = due.map_or(Duration::ZERO, |due| {
+        let retrying = self.retries.get(&id)?;
+        let since = self.tried.get(&id).map(|tried| tried.since);
+        let since_ms = since.or(retrying.inherited_since).map(|since| {
+            let elapsed = now.instant.saturating_duration_since(since);
+            now.unix_ms.saturating_sub(elapsed.as_millis() as u64)
+        });
+
+        let wait = retrying.due.map_or(Duration::ZERO, |due| {
             due.saturating_duration_since(now.instant)
         });
         let wait_ms = wait.as_millis() as u64;
         let retry = Retry {
             wait_ms,
             due_ms: now.unix_ms + wait_ms,
-            ..stored.clone()
+            since_ms,
+            ..retrying.stored.clone()
         };
         let mut bytes = numbers(&[id, self.records.attempts(id).into()]);
         cbor::encode(&retry, &mut bytes).expect("plain data can be encoded");
@@ -189,7 +198,16 @@ impl Pending {
                 .saturating_sub(now.unix_ms)
                 .min(stored.wait_ms);
             let due = Some(now.instant + Duration::from_millis(wait_ms).min(DELAY_MAX));
-            self.retries.insert(id, Retrying { stored, due });
+            let inherited_since = stored.since_ms.and_then(|since_ms| {
+                let elapsed = Duration::from_millis(now.unix_ms.saturating_sub(since_ms));
+                now.instant.checked_sub(elapsed.min(STUCK_LONG_AFTER))
+            });
+            let retrying = Retrying {
+                stored,
+                due,
+                inherited_since,
+            };
+            self.retries.insert(id, retrying);
         }
     }
 

@@ -2,6 +2,7 @@
 
 use tokio::time::{Instant, sleep};
 use treewarden::app::ActivityOptions;
+use treewarden::resilience::backoff::{BackoffConfig, Jitter};
 use treewarden::resilience::rate::RateConfig;
 use treewarden::testkit::NodeFault;
 
@@ -88,6 +89,31 @@ fn progress_makes_a_failing_activity_healthy() {
             assert_eq!(named, is_failing.then_some(true));
         }
     });
+}
+
+#[test]
+fn failing_activity_is_reported_during_its_backoff_also_after_a_crash() {
+    // The attempts fail at 0, 3, 9, 21 and 45 seconds.
+    for crash_at in [None, Some(5), Some(24)] {
+        simulate_small(async || {
+            let backoff = BackoffConfig::default().first(3 * SECOND);
+            let backoff = backoff.cap(60 * SECOND).jitter(Jitter::None);
+            let options = ActivityOptions::new().backoff(backoff.build().unwrap());
+            let (mut app, outside) = start(1, options).await;
+            act(&app, "k", [activity("a", Task::Fails(9))]).await;
+            let started = Instant::now();
+            if let Some(seconds) = crash_at {
+                sleep(seconds * SECOND).await;
+                crash(&mut app).await;
+            }
+
+            for (seconds, stuck) in [(29, 0.0), (31, 1.0)] {
+                tokio::time::sleep_until(started + seconds * SECOND).await;
+                assert_eq!(outside.attempts().0, 4);
+                assert_eq!(metric(app.system(0), "app_queue_stuck", QUEUE), stuck);
+            }
+        });
+    }
 }
 
 #[test]
@@ -223,6 +249,23 @@ fn heartbeat_timeout_ends_only_a_silent_attempt() {
 }
 
 #[test]
+fn wait_that_is_no_longer_polled_counts_as_silence() {
+    simulate_small(async || {
+        let options = ActivityOptions::new().heartbeat_timeout(3 * SECOND);
+        let (app, _) = start(1, options.attempts_max(1)).await;
+        let tasks = [
+            activity("a", Task::Neglects(Some("other".into()))),
+            activity("b", Task::Neglects(None)),
+        ];
+        act(&app, "k", tasks).await;
+        sleep(5 * SECOND).await;
+        let mut notes = notes(&app, "k").await;
+        notes.sort();
+        assert_eq!(notes, ["a: TimedOut", "b: TimedOut"]);
+    });
+}
+
+#[test]
 fn waiting_for_a_hung_disk_is_not_silence() {
     simulate_small(async || {
         let options = ActivityOptions::new().heartbeat_timeout(3 * SECOND);
@@ -240,23 +283,6 @@ fn waiting_for_a_hung_disk_is_not_silence() {
             outcomes(&app, "k").await,
             ["a: Done(\"from 0\")", "b: Done(\"attempt 1\")"]
         );
-    });
-}
-
-#[test]
-fn wait_that_is_no_longer_polled_counts_as_silence() {
-    simulate_small(async || {
-        let options = ActivityOptions::new().heartbeat_timeout(3 * SECOND);
-        let (app, _) = start(1, options.attempts_max(1)).await;
-        let tasks = [
-            activity("a", Task::Neglects(Some("other".into()))),
-            activity("b", Task::Neglects(None)),
-        ];
-        act(&app, "k", tasks).await;
-        sleep(5 * SECOND).await;
-        let mut notes = notes(&app, "k").await;
-        notes.sort();
-        assert_eq!(notes, ["a: TimedOut", "b: TimedOut"]);
     });
 }
 
