@@ -77,6 +77,12 @@ impl Config {
         Ok(())
     }
 
+    /// Returns whether `count` entities with this much memory exceed one host's share of a limit.
+    pub(crate) fn is_exceeded(&self, count: u64, bytes: u64) -> bool {
+        let is_above = |limit: Option<u64>, value| limit.is_some_and(|max| value > self.part(max));
+        is_above(self.active_max.map(|max| max as u64), count) || is_above(self.memory_max, bytes)
+    }
+
     /// Returns one host's share of a limit.
     pub(crate) fn part(&self, limit: u64) -> u64 {
         limit.div_ceil(self.hosts as u64)

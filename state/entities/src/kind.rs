@@ -115,6 +115,10 @@ impl<E: Entity> Kind<E> {
     ///
     /// Above the limit, the least used entities are passivated. A busy entity is never passivated,
     /// so the limit can be exceeded temporarily. Each host has an equal share of the limit.
+    ///
+    /// The limit cannot bound entities whose handler or [`stopped`](Entity::stopped) hook hangs, so
+    /// give those a timeout. If the stopping entities of a host alone exceed its share for 10
+    /// seconds, the host logs a warning, and the system's health is degraded.
     pub fn active_max(mut self, most: usize) -> Self {
         self.config.active_max = Some(most);
         self
@@ -129,7 +133,8 @@ impl<E: Entity> Kind<E> {
     /// Sets how many bytes the active entities may use together. The default is no limit.
     ///
     /// Entities report their memory through [`Entity::memory`], and actors through
-    /// [`memory_of`](Self::memory_of).
+    /// [`memory_of`](Self::memory_of). Like [`active_max`](Self::active_max), the limit cannot bound
+    /// entities that are busy or still stopping.
     pub fn memory_max(mut self, bytes: u64) -> Self {
         self.config.memory_max = Some(bytes);
         self

@@ -47,6 +47,8 @@ pub(crate) struct HostMetrics {
     pub(crate) failed: Metric,
     /// Entities that reject messages because they failed too often.
     pub(crate) down: Metric,
+    /// Evicted entities that are still stopping, if they alone have exceeded a limit for a while.
+    pub(crate) lingering: Metric,
     ended: [Metric; 5],
 }
 
@@ -74,6 +76,7 @@ impl HostMetrics {
             &self.queued,
             &self.memory_bytes,
             &self.down,
+            &self.lingering,
         ] {
             gauge.set(0);
         }

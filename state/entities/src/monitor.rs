@@ -1,11 +1,11 @@
-//! The metrics and operator actions of an entity type.
+//! The metrics, health check and operator actions of an entity type.
 
 use std::borrow::Cow;
 use std::sync::{Arc, Weak};
 
 use futures_util::future::BoxFuture;
 use treewarden_base::plural::counted;
-use treewarden_runtime::{Action, ActionOrder, Failure, MetricFamily, System};
+use treewarden_runtime::{Action, ActionOrder, Failure, HealthProblem, MetricFamily, System};
 use treewarden_supervisor::keys;
 
 use crate::handle::{Entities, Inner};
@@ -71,7 +71,8 @@ impl<K: Key, M: Send + 'static> Monitored for Inner<K, M> {
     }
 }
 
-/// Registers the metrics and actions. They exist as long as a handle to the entities does.
+/// Registers the metrics, the health check and the actions. They exist as long as a handle to the
+/// entities does.
 pub(crate) fn register<K: Key, M: Send + 'static>(entities: &Entities<K, M>, system: &System) {
     let weak = Arc::downgrade(&entities.inner);
     register_erased(weak, system);
@@ -82,9 +83,22 @@ fn register_erased(weak: Weak<dyn Monitored>, system: &System) {
     system
         .metrics()
         .add(move || Some(read(&*measured.upgrade()?)));
+    let checked = weak.clone();
+    system
+        .health()
+        .add(move || Some(Vec::from_iter(problem(&*checked.upgrade()?))));
     system
         .actions()
         .add(move || Some(list_actions(&weak.upgrade()?)));
+}
+
+fn problem(inner: &dyn Monitored) -> Option<HealthProblem> {
+    let count = inner.sum(&|metrics| metrics.lingering.get());
+    (count > 0).then(|| {
+        let reason = format!("evicted entities that are still stopping: {count}");
+        let detail = "they exceed active_max or memory_max; give their stopped hook a timeout";
+        HealthProblem::degraded(format!("entities/{}", inner.kind()), reason).with_detail(detail)
+    })
 }
 
 fn shards_here(inner: &dyn Monitored) -> usize {

@@ -11,6 +11,7 @@ use treewarden_entities::{EndReason, Entity, EntityContext, Kind, ShardId};
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::Supervisor;
 use treewarden_test_support::seeds::{Random, for_seeds};
+use treewarden_testkit::LogCapture;
 
 use crate::common::SECOND;
 use crate::shards::Others;
@@ -170,4 +171,39 @@ fn quiet_host_keeps_its_limits_and_every_finished_entity_stops() {
         let runtime = runtime.enable_time().start_paused(true).build().unwrap();
         runtime.block_on(check_host(seed));
     });
+}
+
+#[tokio::test(start_paused = true)]
+async fn hooks_that_defeat_a_limit_are_reported_until_they_finish() {
+    for is_by_memory in [false, true] {
+        let log = LogCapture::start(tracing::Level::WARN);
+        let kind = Kind::new("sessions", |_: &u32| Session {
+            stages: Stages::default(),
+            hook_time: 60 * SECOND,
+        });
+        let kind = if is_by_memory {
+            kind.memory_max(10 * ENTITY_BYTES as u64)
+        } else {
+            kind.active_max(10)
+        };
+        let (sessions, child) = kind.hosts(1).child();
+        let system = System::new("test");
+        let tree = Supervisor::one_for_one("app").child(child);
+        let _tree = tree.start(&system).await.unwrap();
+        for key in 0..50 {
+            sessions.tell(&key, Duration::ZERO).await.unwrap();
+        }
+
+        sleep(5 * SECOND).await;
+        assert!(system.health().read().is_empty());
+
+        sleep(10 * SECOND).await;
+        let health = format!("{:?}", system.health().read());
+        assert!(health.contains("still stopping: 40"), "{health}");
+        let log = format!("{:?}", log.take());
+        assert_eq!(log.matches("still stopping").count(), 1, "{log}");
+
+        sleep(60 * SECOND).await;
+        assert!(system.health().read().is_empty());
+    }
 }

@@ -95,7 +95,7 @@ pub(super) enum Deferred<E: Entity> {
     Tick,
     /// Starts the periodic check of waiting requests.
     CheckBacklogs,
-    /// Repeats an eviction that has found no idle entity.
+    /// Repeats an eviction after which a limit is still exceeded.
     EvictLater,
 }
 
@@ -729,6 +729,12 @@ where
         self.has_limits && (self.has_grown || !self.activated.is_empty())
     }
 
+    /// Returns the number of evicted entities that are still stopping, if they alone exceed a limit.
+    pub(super) fn leaving_above_limit(&self) -> Option<u64> {
+        let leaving = self.leaving as u64;
+        (leaving > 1 && self.config.is_exceeded(leaving, self.leaving_bytes)).then_some(leaving)
+    }
+
     /// Returns whether entities must be evicted to meet the limits. Those that are already stopping
     /// do not count, so a slow or hung `stopped` hook delays no other eviction.
     pub(super) fn is_over(&self) -> bool {
@@ -743,10 +749,7 @@ where
         let is_over_budget =
             memory > budget && config.part(staying(self.entities.memory_bytes())) > budget;
 
-        let is_above =
-            |limit: Option<u64>, value| limit.is_some_and(|limit| value > config.part(limit));
-        let has_others = awake > 1;
-        is_above(config.active_max.map(|max| max as u64), awake)
-            || (has_others && (is_over_budget || is_above(config.memory_max, memory)))
+        // A host keeps one entity, however large it is.
+        awake > 1 && (is_over_budget || config.is_exceeded(awake, memory))
     }
 }

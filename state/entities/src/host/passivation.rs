@@ -8,6 +8,7 @@ use std::future::Future;
 use std::mem;
 use std::time::Duration;
 
+use tokio::time::Instant;
 use treewarden_runtime::{Context, Timer};
 
 use super::Host;
@@ -27,18 +28,22 @@ const WITHOUT_DATA_MAX: u64 = 16 << 10;
 const SKIPS_MAX: usize = 16;
 /// The pause before an eviction that has found no idle entity is repeated.
 const EVICTION_PAUSE: Duration = Duration::from_millis(250);
+/// Stopping entities are reported once they alone have exceeded a limit for this long.
+const LINGERING_AFTER: Duration = Duration::from_secs(10);
 
 /// The progress of the check for idle entities.
 #[derive(Debug, Default)]
 pub(super) struct Sweep {
     /// The timer of the next tick, while ticks are running.
     tick: Option<Timer>,
-    /// The timer of the next eviction, while busy entities exceed a limit.
+    /// The timer of the next eviction, while busy or stopping entities exceed a limit.
     eviction: Option<Timer>,
     /// The index of the next shard to check.
     next: Option<usize>,
     /// Whether the warning that all entities are busy has been logged.
     is_crowded: bool,
+    /// Since when the evicted entities that are still stopping have exceeded a limit.
+    lingering_since: Option<Instant>,
 }
 
 impl<E, F, R> Host<E, F, R>
@@ -158,7 +163,7 @@ where
                     tracing::warn!(%kind, "the limit on active entities is exceeded until some of the busy ones finish");
                 }
                 self.lifecycle.deferred.push(Deferred::EvictLater);
-                return;
+                break;
             };
             self.sweep.is_crowded = false;
             // The policy has already removed the entity, so it stops even if its actor has just
@@ -169,6 +174,29 @@ where
                 self.after(hash);
             }
         }
+        self.check_lingering();
+    }
+
+    /// Reports `stopped` hooks that are so slow that no eviction can keep the limits.
+    fn check_lingering(&mut self) {
+        let lingering = &self.lifecycle.metrics().lingering;
+        let Some(count) = self.lifecycle.leaving_above_limit() else {
+            if self.sweep.lingering_since.take().is_some() {
+                lingering.set(0);
+            }
+            return;
+        };
+
+        let since = self.sweep.lingering_since.get_or_insert_with(Instant::now);
+        if since.elapsed() >= LINGERING_AFTER {
+            if lingering.get() == 0 {
+                let kind = self.lifecycle.entities().kind();
+                tracing::warn!(%kind, count, "the limit on active entities is exceeded by evicted ones that are still stopping");
+            }
+            lingering.set(count);
+        }
+        // This repeats the check until the hooks have finished.
+        self.lifecycle.deferred.push(Deferred::EvictLater);
     }
 
     /// Repeats an eviction after a pause, unless that is already planned. The host is not notified
