@@ -191,7 +191,14 @@ impl Page<'_> {
             "trace",
         ] {
             if item[field].is_string() {
-                let label = field.replace('_', " ");
+                let label = match field {
+                    // A history does not tell these apart, and an interrupted step may have had its
+                    // effect.
+                    "failed_steps" if item["outcome"].is_string() => {
+                        "failed or interrupted steps".into()
+                    }
+                    _ => field.replace('_', " "),
+                };
                 let _ = writeln!(self.text, "    {label}: {}", shown(&item[field]));
             }
         }
@@ -412,6 +419,14 @@ mod tests {
                 "{text}"
             );
         }
+    }
+
+    #[test]
+    fn history_does_not_call_an_interrupted_step_failed() {
+        let entry = json!({ "outcome": "cancelled", "failed_steps": "charge" });
+        let text = render(&json!({ "history": [entry] }), client::ADDR);
+        let label = "failed or interrupted steps: charge";
+        assert!(text.contains(label), "{text}");
     }
 
     #[test]
