@@ -562,6 +562,7 @@ impl Activity<'_> {
         report: &mut Option<Report>,
     ) -> Attempted {
         let _running = (self.link.run.running(), self.function.running.enter());
+        self.link.run.open_steps.locked().get_or_insert_default();
         let begin = self.attempt.begin;
         if let Some(queue) = self.link.queue.upgrade() {
             queue.with(|queue, _| queue.stop_waiting(begin.id));

@@ -26,6 +26,8 @@ use crate::tables::{Holds, Queue, RangeState, payload, stored_timer};
 const STUCK_MAX: usize = 100;
 /// The most bytes of a delivery's content that are shown.
 const CONTENT_BYTES: usize = 1024;
+/// What is shown in place of the step of an attempt that has outlasted the move of its range.
+const MOVED_STEP: &str = "(unknown: an attempt is in flight on the previous owner)";
 
 fn describe(
     kind: QueueKind,
@@ -367,8 +369,11 @@ impl RangeState {
 
         if kind == QueueKind::Activity {
             self.add_progress(&record, &mut listed).await?;
-            if let Some(run) = run_of(queue, id) {
-                let open = run.open_steps.locked();
+            if self.holds.read(|holds| holds.awaits_call(&name, id)) {
+                listed.step = Some(MOVED_STEP.into());
+            } else if let Some(run) = run_of(queue, id)
+                && let Some(open) = &*run.open_steps.locked()
+            {
                 let join = |all: String, next: String| format!("{all}, {next}");
                 listed.step = open.keys().take(LISTED_MAX).cloned().reduce(join);
                 let keys = open.values().take(LISTED_MAX);

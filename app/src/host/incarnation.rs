@@ -314,7 +314,8 @@ impl Incarnation {
                 let timer = recorder.timer(&entity.address(), name).await;
                 let timer = timer.map_err(|refusal| abort(recorder, refusal))?;
                 let timer = timer.unwrap_or_default();
-                let steps = recorder.final_steps(entity.shared().get(), activity, &timer);
+                let messaging = entity.shared().get();
+                let steps = recorder.final_steps(messaging, activity, &timer).await;
                 entry.error = timer.outcome_error();
                 entry.finished_steps = steps.succeeded();
                 entry.failed_steps = steps.failed();

@@ -65,7 +65,8 @@ pub(crate) struct Listed {
     #[serde(skip)]
     pub(crate) payload: Option<Bytes>,
     pub(crate) idempotency_key: Option<String>,
-    /// The unfinished steps of an activity, and their idempotency keys, separated by commas.
+    /// The unfinished steps of an activity, and their idempotency keys, separated by commas. If the
+    /// owner cannot know them, `step` explains that, and has no key.
     pub(crate) step: Option<String>,
     pub(crate) step_key: Option<String>,
     /// The stored steps that have a value, and those that have a permanent error, in the same form.

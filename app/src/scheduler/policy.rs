@@ -128,9 +128,10 @@ pub(crate) trait Policy: Any + Send {
         None
     }
 
-    /// Returns the steps of a record that have started on this node, and have not finished.
-    fn open_steps(&self, pending: &Pending, id: u64) -> Vec<String> {
-        Vec::new()
+    /// Returns the steps of a record that have started on this node, and have not finished. Returns
+    /// `None` if its function has not run here.
+    fn open_steps(&self, pending: &Pending, id: u64) -> Option<Vec<String>> {
+        None
     }
 
     /// Returns since when the most delayed record has been waiting, in Unix milliseconds.

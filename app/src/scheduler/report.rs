@@ -63,10 +63,11 @@ impl Scheduler {
             .or_else(|| self.attempt_error(id))
     }
 
-    /// Returns the unfinished steps of the activity with this key.
-    pub(crate) fn open_steps(&self, key: u128) -> Vec<String> {
-        let of_record = |id| self.policy.open_steps(&self.pending, id);
-        self.id_of_key(key).map_or_else(Vec::new, of_record)
+    /// Returns the unfinished steps of an activity, or `None` if only an earlier owner knows them.
+    pub(crate) fn open_steps(&self, id: u64) -> Option<Vec<String>> {
+        let is_new = id > self.inherited.last_id;
+        let open = self.policy.open_steps(&self.pending, id);
+        open.or(is_new.then(Vec::new))
     }
 
     pub(crate) fn target(&self, id: u64) -> String {

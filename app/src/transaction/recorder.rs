@@ -381,7 +381,7 @@ impl Recorder {
                 }
                 Effect::CancelTimers => cancels_all = true,
                 Effect::CancelActivities(name) => {
-                    Box::pin(self.cancel_activities(entity, &name, &mut timers)).await?;
+                    Box::pin(self.cancel_activities(messaging, entity, &name, &mut timers)).await?;
                 }
             }
         }

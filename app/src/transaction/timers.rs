@@ -17,6 +17,10 @@ use crate::tables::{Messaging, stored_timer};
 const TIMERS_MAX: usize = 1000;
 /// What storing a delay adds to it on average. It must not add up when a timer is stored again.
 const ROUNDING: Duration = Duration::from_micros(1500);
+/// The notes that a history has in place of unfinished steps. The parenthesis sorts before the usual
+/// names, so a shortened list keeps them.
+const MOVED_STEP: &str = "(unknown: an attempt was in flight on the previous owner)";
+const UNKNOWN_STEP: &str = "(unknown: an attempt may have run before a restart or a move)";
 
 /// The timers that a command sets or cancels, by name.
 pub(crate) type TimerChanges = BTreeMap<String, Option<Timer>>;
@@ -124,19 +128,37 @@ impl Recorder {
     }
 
     /// Returns the stored steps of an activity that is ending. Its unfinished steps count as failed.
-    pub(crate) fn final_steps(
+    /// If only an earlier owner knows those, a note takes their place.
+    pub(crate) async fn final_steps(
         &self,
         messaging: &Messaging,
         activity: ActivityTimer<'_>,
         timer: &Timer,
     ) -> Steps {
         let mut steps = timer.steps().unwrap_or_default();
-        // A request has no queue, and `added_queue` would create one.
-        if activity.function != REQUEST {
-            let queue = self.state.added_queue(messaging, &activity.queue());
-            for name in queue.with(|queue, _| queue.open_steps(activity.key)) {
-                steps.finished.entry(name).or_insert(Err(String::new()));
+        // The timer of an outcome already has all steps. A request has no queue, and `added_queue`
+        // would create one.
+        if activity.stage != ActivityStage::Running || activity.function == REQUEST {
+            return steps;
+        }
+
+        // A new owner may not have read these yet. An error must not keep the activity from ending.
+        let name = activity.queue();
+        let queue = self.state.added_queue(messaging, &name);
+        let holds = &self.state.holds;
+        let is_readable = queue.catch_up().await.is_ok() && holds.load().await.is_ok();
+
+        let open = match queue.with(|queue, _| queue.id_of_key(activity.key)) {
+            _ if !is_readable => None,
+            Some(id) if holds.read(|holds| holds.awaits_call(&name, id)) => {
+                Some(vec![MOVED_STEP.into()])
             }
+            Some(id) => queue.with(|queue, _| queue.open_steps(id)),
+            // Its start is not durable yet, so it has had no attempt.
+            None => Some(Vec::new()),
+        };
+        for name in open.unwrap_or_else(|| vec![UNKNOWN_STEP.into()]) {
+            steps.finished.entry(name).or_insert(Err(String::new()));
         }
         steps
     }
@@ -145,6 +167,7 @@ impl Recorder {
     /// replaces another outcome that the entity has not handled yet.
     pub(super) async fn cancel_activities(
         &mut self,
+        messaging: &Messaging,
         entity: &str,
         wanted: &str,
         changes: &mut TimerChanges,
@@ -172,10 +195,11 @@ impl Recorder {
             };
             // The timer is `None` if this command has already ended it.
             if let Some((parsed, timer)) = ActivityTimer::parse(&name).zip(timer) {
+                let steps = self.final_steps(messaging, parsed, &timer).await;
                 conclude(
                     changes,
                     parsed,
-                    timer,
+                    timer.with_steps(steps),
                     ActivityStage::Cancelled,
                     &Outcome::Cancelled.encoded(),
                 );
@@ -210,9 +234,18 @@ impl Recorder {
             };
         };
 
+        let ends_unfinished = match &report {
+            Report::Outcome(stage, _) => *stage != ActivityStage::Done,
+            report => matches!(report, Report::Discarded { .. }),
+        };
+        if ends_unfinished {
+            let steps = Box::pin(self.final_steps(messaging, parsed, &timer)).await;
+            timer = timer.with_steps(steps);
+        }
+
         let mut changes = TimerChanges::new();
         let mut writes = Writes::default();
-        let mut end = |mut timer: Timer, stage, outcome: Bytes| -> Result<(), Refusal> {
+        let mut end = |timer: Timer, stage, outcome: Bytes| -> Result<(), Refusal> {
             // The entity of a cleanup was deleted, so no handler receives the outcome.
             if parsed.is_cleanup() {
                 let ended = ActivityTimer { stage, ..parsed };
@@ -225,9 +258,6 @@ impl Recorder {
             // might ever decode the stored timer.
             if stage == ActivityStage::Done {
                 recode(&timer.clone().with_outcome(&outcome).command).map_err(Refusal::unfit)?;
-            } else {
-                let steps = self.final_steps(messaging, parsed, &timer);
-                timer = timer.with_steps(steps);
             }
             conclude(&mut changes, parsed, timer, stage, &outcome);
             Ok(())

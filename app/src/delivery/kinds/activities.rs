@@ -147,9 +147,9 @@ impl Policy for Activities {
         self.run(pending, id)?.last_error()
     }
 
-    fn open_steps(&self, pending: &Pending, id: u64) -> Vec<String> {
-        let names = |run: &Arc<Run>| run.open_steps.locked().keys().cloned().collect();
-        self.run(pending, id).map_or_else(Vec::new, names)
+    fn open_steps(&self, pending: &Pending, id: u64) -> Option<Vec<String>> {
+        let open = self.run(pending, id)?.open_steps.locked();
+        Some(open.as_ref()?.keys().cloned().collect())
     }
 
     /// An activity counts only while it is neither running nor being retried.

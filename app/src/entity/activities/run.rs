@@ -31,8 +31,9 @@ pub(crate) struct Run {
     pub(crate) unreported: Mutex<Option<Box<(Report, OwnedSemaphorePermit)>>>,
     /// When its attempt on the previous owner was last known to run.
     pub(crate) renewed: Mutex<Option<Instant>>,
-    /// The keys of the steps that have started on this node and have not finished.
-    pub(crate) open_steps: Mutex<BTreeMap<String, IdempotencyKey>>,
+    /// The keys of the steps that have started on this node and have not finished. It is `None`
+    /// until this node has called the function.
+    pub(crate) open_steps: Mutex<Option<BTreeMap<String, IdempotencyKey>>>,
 }
 
 /// Marks an activity as running until it is dropped.

@@ -134,8 +134,8 @@ impl ActivityContext {
     fn start_step(&self, name: &str) -> IdempotencyKey {
         let id = CauseId::of_step(self.idempotency_key().bits(), name);
         let key = IdempotencyKey::new(id.key());
-        let open = &self.reporter.run.open_steps;
-        open.locked().insert(name.into(), key);
+        let mut open = self.reporter.run.open_steps.locked();
+        open.get_or_insert_default().insert(name.into(), key);
         key
     }
 
@@ -166,7 +166,9 @@ impl Saver {
         self.save(encode_any(&steps)).await?;
 
         self.steps.locked().get_or_insert_default().finished = steps.finished;
-        self.reporter.run.open_steps.locked().remove(&name);
+        if let Some(open) = &mut *self.reporter.run.open_steps.locked() {
+            open.remove(&name);
+        }
         Ok(())
     }
 

@@ -147,8 +147,10 @@ fn line(activity: &Listed) -> String {
     if let Some(key) = &activity.idempotency_key {
         facts.push(format!("idempotency key {key}"));
     }
-    if let Some((step, key)) = activity.step.as_ref().zip(activity.step_key.as_ref()) {
-        facts.push(format!("step {step:?} with the key {key}"));
+    match (&activity.step, &activity.step_key) {
+        (Some(step), Some(key)) => facts.push(format!("step {step:?} with the key {key}")),
+        (Some(step), None) => facts.push(format!("step {step:?}")),
+        (None, _) => {}
     }
     if let Some(steps) = &activity.finished_steps {
         facts.push(format!("finished steps {steps:?}"));

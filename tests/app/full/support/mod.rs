@@ -97,6 +97,18 @@ impl Bill {
         cx.activity("payment", charge, 500, BillClient::paid);
     }
 
+    pub fn pay_as(&self, cx: &mut Context<Self>, name: String) {
+        cx.activity(name, charge, 500, BillClient::paid);
+    }
+
+    pub fn pay_in_steps(&self, cx: &mut Context<Self>) {
+        cx.activity("payment", steps::hang_in_charge, 500, BillClient::paid);
+    }
+
+    pub fn cancel_payment(&self, cx: &mut Context<Self>) {
+        cx.cancel_activity("payment");
+    }
+
     pub fn paid(&mut self, outcome: Outcome<u64>) {
         self.outcomes.push(outcome);
     }

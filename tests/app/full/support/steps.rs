@@ -356,3 +356,71 @@ fn report_and_history_name_the_finished_and_the_failed_steps() {
         });
     }
 }
+
+pub(super) async fn hang_in_charge(cx: ActivityContext, _: u64) -> Result<u64, ActivityError> {
+    cx.step("reserve", async |_| Ok::<_, Failure>(())).await?;
+    let hang = |_| std::future::pending::<Result<u64, Failure>>();
+    cx.step("charge", hang).await
+}
+
+async fn start_hanging(builder: TestClusterBuilder) -> Cluster {
+    let starting = builder.start(|app| {
+        app.activity("charge", hang_in_charge)?;
+        add_bills(app)
+    });
+    starting.await.unwrap()
+}
+
+/// Returns the failed or interrupted steps that the history has for a cancelled payment.
+async fn steps_after_cancellation(app: &Cluster, key: &str) -> Value {
+    bill(app, key).cancel_payment().await.unwrap();
+    sleep(30 * SECOND).await;
+    let mut entry = report(app, key).await["history"][0].take();
+    assert_eq!(entry["outcome"], "cancelled");
+    assert_eq!(entry["finished_steps"], "reserve");
+    entry["failed_steps"].take()
+}
+
+#[test]
+fn history_names_the_step_that_a_cancellation_has_interrupted() {
+    simulate_small(async || {
+        let app = start_hanging(single()).await;
+        bill(&app, "k").pay_in_steps().await.unwrap();
+        sleep(SECOND).await;
+        assert_eq!(steps_after_cancellation(&app, "k").await, "charge");
+    });
+}
+
+#[test]
+fn step_of_an_attempt_on_the_previous_owner_is_shown_as_unknown() {
+    simulate_small(async || {
+        let mut app = start_hanging(TestClusterBuilder::new(3)).await;
+        let keys: Vec<_> = (0..40).map(|key| key.to_string()).collect();
+        for key in &keys {
+            bill(&app, key).pay_in_steps().await.unwrap();
+        }
+        let added = app.add().await.unwrap();
+        sleep(60 * SECOND).await;
+
+        let moved = keys.iter().find(|key| app.owner(key) == Some(added));
+        let moved = moved.unwrap();
+        let unknown = "unknown: an attempt is in flight";
+        assert_has(&row(&app, moved).await["step"], unknown);
+        let unknown = "unknown: an attempt was in flight";
+        assert_has(steps_after_cancellation(&app, moved).await, unknown);
+    });
+}
+
+#[test]
+fn step_that_a_crash_has_interrupted_is_shown_as_unknown() {
+    simulate_small(async || {
+        let mut app = start_hanging(single()).await;
+        bill(&app, "k").pay_in_steps().await.unwrap();
+        sleep(SECOND).await;
+        let pausing = act(&app, "app/test/deliveries", "pause", "activity/charge");
+        pausing.await.unwrap();
+        app.kill(0);
+        app.restart(0).await.unwrap();
+        assert_has(steps_after_cancellation(&app, "k").await, "unknown");
+    });
+}

@@ -81,7 +81,7 @@ function deliveries(report, id, title) {
     const facts = [time, it.period_ms && `every ${duration(it.period_ms / 1000)}`, it.schedule && `cron ${it.schedule}`, it.attempts && plural(it.attempts, "attempt"), it.progress_at && `last progress ${span(report.at - it.progress_at)} ago`, it.counts, `ID ${it.id}`, it.trace && `trace ${it.trace}`];
     const retries = [it.attempts_left && `${plural(it.attempts_left, "attempt")} left`, it.next_at && `next attempt in ${span(Math.max(it.next_at - report.at, 0))}`,
       it.timeout_at && `times out in ${span(Math.max(it.timeout_at - report.at, 0))}`, it.idempotency_key && `idempotency key ${it.idempotency_key}`,
-      ...stepsOf(it), it.step_key && `step ${it.step} with the key ${it.step_key}`];
+      ...stepsOf(it), it.step && `step ${it.step}${it.step_key ? ` with the key ${it.step_key}` : ""}`];
     return item([badge(it.stage === "dead" ? "dead letter" : it.stage, ["waiting", "running"].includes(it.stage)), " ", make("b", {}, it.name), " ", ...peer], it.actions,
       quiet(facts.filter(Boolean).join(" · ")), quiet(retries.filter(Boolean).join(" · ")), it.error && make("pre", { class: "error" }, it.error), contentOf(it));
   });
@@ -89,9 +89,9 @@ function deliveries(report, id, title) {
   return part(id, title, items, notes.filter(Boolean).join("; "));
 }
 
-/** Returns the facts about the steps of an activity. */
-function stepsOf({ finished_steps, failed_steps }) {
-  return [finished_steps && `finished steps: ${finished_steps}`, failed_steps && `failed steps: ${failed_steps}`];
+/** Returns the facts about the steps of an activity. After its outcome, the failed ones include the interrupted ones. */
+function stepsOf({ finished_steps, failed_steps, outcome }) {
+  return [finished_steps && `finished steps: ${finished_steps}`, failed_steps && `${outcome ? "failed or interrupted" : "failed"} steps: ${failed_steps}`];
 }
 
 function storedParts({ stored, current, at }) {
