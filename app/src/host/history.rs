@@ -121,6 +121,7 @@ pub(super) fn entry_of(
     request: Option<&Concluded>,
 ) -> HistoryEntry {
     let mut outcome = request.map(|request| request.stage);
+    let mut activity = None;
     let (origin, source) = match origin {
         Some(Origin::Call {
             operator: Some(operator),
@@ -150,6 +151,7 @@ pub(super) fn entry_of(
             }
             Some(timer) => {
                 outcome = Some(timer.outcome(*is_result));
+                activity = Some(timer.name.into());
                 (EntryOrigin::Activity, Some(timer.function))
             }
             None => (EntryOrigin::Timer, Some(&**name)),
@@ -162,6 +164,7 @@ pub(super) fn entry_of(
         name: command_name(command).into(),
         origin,
         source: source.map(String::from),
+        activity,
         outcome: outcome.map(|stage| stage.name().into()),
         error: request.and_then(|request| request.error.clone()),
         ..HistoryEntry::default()

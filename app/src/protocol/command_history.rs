@@ -33,6 +33,9 @@ pub(crate) struct HistoryEntry {
     /// The name of the operator, the timer, the request or the activity's function.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) source: Option<String>,
+    /// The name that the entity has given to the activity. Earlier releases do not store this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) activity: Option<String>,
     /// The [name](super::ActivityStage::name) of the outcome that the command has received.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) outcome: Option<String>,

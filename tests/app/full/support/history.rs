@@ -67,6 +67,32 @@ fn history_shows_why_an_activity_gave_up_also_after_a_crash() {
 }
 
 #[test]
+fn only_the_success_of_the_same_activity_clears_its_failure() {
+    simulate_small(async || {
+        let (app, world) = start(single(), ActivityOptions::new().attempts_max(1)).await;
+        let bill = bill(&app, "k");
+        let is_failure_listed = async || {
+            sleep(5 * SECOND).await;
+            let problems = report(&app, "k").await["problems"].to_string();
+            problems.contains("has given up")
+        };
+        bill.pay().await.unwrap();
+        assert!(is_failure_listed().await);
+
+        world.set_down(&[]);
+        bill.pay_as("sibling".into()).await.unwrap();
+        assert!(is_failure_listed().await);
+
+        bill.pay().await.unwrap();
+        bill.cancel_payment().await.unwrap();
+        assert!(is_failure_listed().await);
+
+        bill.pay().await.unwrap();
+        assert!(!is_failure_listed().await);
+    });
+}
+
+#[test]
 fn history_shows_why_a_request_has_failed() {
     simulate_small(async || {
         let (app, _) = start(single(), hourly()).await;

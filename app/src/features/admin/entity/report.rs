@@ -77,13 +77,14 @@ fn history(entries: &[HistoryEntry]) -> Value {
 }
 
 /// Describes the latest activity that has failed, unless an operator has repaired the entity since,
-/// or the same function has had another outcome.
+/// or an activity with the same function and name has succeeded.
 fn failed_activity(entries: &[HistoryEntry]) -> Option<String> {
     let mut superseded = Vec::new();
     let recent = entries.iter().take_while(|entry| !entry.is_repair());
     for entry in recent.filter(|entry| entry.origin == EntryOrigin::Activity) {
         let name = entry.source.as_deref()?;
-        if superseded.contains(&name) {
+        let identity = (name, &entry.activity);
+        if superseded.contains(&identity) {
             continue;
         }
 
@@ -93,7 +94,9 @@ fn failed_activity(entries: &[HistoryEntry]) -> Option<String> {
         if entry.outcome.as_deref() == Some(ActivityStage::TimedOut.name()) {
             return Some(format!("The activity {name:?} has timed out."));
         }
-        superseded.push(name);
+        if entry.outcome.as_deref() == Some(ActivityStage::Done.name()) {
+            superseded.push(identity);
+        }
     }
     None
 }
