@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use treewarden_runtime::host::{HostSpec, Life, Observer};
 use treewarden_runtime::{
     Actor, ActorRef, AddressState, Context, DeadLetterReason, Failure, Init, Mailbox, MissedTicks,
-    SpawnOptions, System, Timer,
+    Shedding, SpawnOptions, System, Timer,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -609,4 +609,29 @@ async fn blocking_handler_delays_no_timer_among_many_that_are_due() {
     let has_fired = fired.recv_timeout(20 * SECOND);
     drop(release);
     assert_eq!(has_fired, Ok(()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_ticks_do_not_starve_a_fair_or_adaptive_mailbox() {
+    for mailbox in [
+        Mailbox::default().shed(Shedding::adaptive().target(10 * SECOND)),
+        Mailbox::default().fair_by(|_: &Msg| ()),
+    ] {
+        let (sender, receiver) = mpsc::unbounded_channel();
+        let clock = Clock {
+            began: Instant::now(),
+            told: sender,
+            timer: None,
+        };
+        let options = SpawnOptions::new().mailbox(mailbox.clone());
+        let clock = System::new("test").spawn_with(options, clock).unwrap();
+        let mut told = Told(receiver);
+
+        let slow_ticks =
+            set(|cx| cx.send_every(SECOND, MissedTicks::Skip, || Msg::Busy(2 * SECOND)));
+        clock.tell(slow_ticks).await.unwrap();
+        assert_eq!(told.within(2 * SECOND).await, "");
+        clock.tell(Msg::Tick("other")).await.unwrap();
+        assert_eq!(told.within(9 * SECOND).await, "other@3.0", "{mailbox:?}");
+    }
 }

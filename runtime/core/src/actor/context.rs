@@ -188,7 +188,7 @@ impl<A: Actor> Context<A> {
             let mut context = MessageContext::new();
             context.reservation = Some(guard);
             let envelope = Envelope::with(message, context);
-            match owner.queue.force_push(envelope) {
+            match owner.queue.force_push_urgent(envelope) {
                 Ok(()) => true,
                 Err(envelope) => {
                     owner.discard(envelope, DeadLetterReason::Stopped);

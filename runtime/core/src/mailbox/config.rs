@@ -127,7 +127,8 @@ impl Mailbox {
     /// loses its newest message to make room for a key with a shorter queue. That message becomes a
     /// dead letter ([`DeadLetterReason::OverShare`]). A new message for the longest queue is
     /// refused. Senders never wait. Messages with the same key stay in order. Monitor messages come
-    /// before all others.
+    /// before all others. Timer messages and pulled work come next, but if they follow each other
+    /// without a gap, the other queued messages are served in between.
     ///
     /// Only keys with queued messages use memory, so the capacity bounds their number. `key_of` is
     /// called once for each message, on the sender's thread with no lock held. Keys are identified

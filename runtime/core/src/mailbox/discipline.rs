@@ -16,6 +16,7 @@ use std::collections::VecDeque;
 use std::time::Instant;
 
 use super::fair::FairQueue;
+use super::reserved::Precedence;
 use super::sojourn::{AdaptiveQueue, CodelQueue};
 use crate::base::criticality::Criticality;
 
@@ -95,12 +96,12 @@ impl QueueDiscipline {
     }
 
     /// Adds a message whose slot was reserved elsewhere.
-    pub(super) fn push_reserved(&mut self, value: Slot) {
+    pub(super) fn push_reserved(&mut self, value: Slot, precedence: Precedence) {
         match self {
             Self::Arrival(queue) => queue.push_reserved(value),
             Self::Codel(queue) => queue.push_reserved(value),
-            Self::Adaptive(queue) => queue.push_reserved(value),
-            Self::Fair(queue) => queue.push_reserved(value),
+            Self::Adaptive(queue) => queue.push_reserved(value, precedence),
+            Self::Fair(queue) => queue.push_reserved(value, precedence),
         }
     }
 

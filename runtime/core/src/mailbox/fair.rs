@@ -16,15 +16,16 @@
 //!   Otherwise it displaces as many messages from the longest queues as necessary, provided that
 //!   this can free enough capacity. Weightless messages lengthen a queue but free no weight.
 //! * An empty queue is removed together with its credit, so an idle key accumulates none.
-//! * Messages in reserved slots have a queue of their own, which is served first.
+//! * Messages in reserved slots are in a [`ReservedQueue`], which decides when they are served.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::discipline::{Dequeued, Slot, Weighed};
+use super::reserved::{Precedence, ReservedQueue};
 
 /// See the [module](self).
 pub(super) struct FairQueue {
-    reserved: VecDeque<Slot>,
+    reserved: ReservedQueue,
     queues: BTreeMap<u64, KeyQueue>,
     /// Keys of the queues, in the order of their turns.
     round: VecDeque<u64>,
@@ -59,7 +60,7 @@ impl FairQueue {
     /// `weight_bytes_max`: `None` if the mailbox doesn't weigh.
     pub(super) fn new(weight_bytes_max: Option<usize>) -> Self {
         Self {
-            reserved: VecDeque::new(),
+            reserved: ReservedQueue::default(),
             queues: BTreeMap::new(),
             round: VecDeque::new(),
             turn_has_begun: false,
@@ -100,8 +101,8 @@ impl FairQueue {
         self.weight_bytes += weight_bytes;
     }
 
-    pub(super) fn push_reserved(&mut self, value: Slot) {
-        self.reserved.push_back(value);
+    pub(super) fn push_reserved(&mut self, value: Slot, precedence: Precedence) {
+        self.reserved.push(value, precedence);
     }
 
     /// Returns the number and total weight of the messages of all other keys.
@@ -129,7 +130,7 @@ impl FairQueue {
     }
 
     pub(super) fn pop(&mut self) -> Option<Dequeued> {
-        if let Some(value) = self.reserved.pop_front() {
+        if let Some(value) = self.reserved.pop(self.len) {
             return Some(Dequeued::Reserved(value));
         }
         loop {
@@ -177,7 +178,7 @@ impl FairQueue {
     }
 
     pub(super) fn trim(&mut self) {
-        self.reserved.shrink_to_fit();
+        self.reserved.trim();
         self.queues = BTreeMap::new();
         self.round.shrink_to_fit();
     }

@@ -31,6 +31,7 @@ use super::fair::FairQueue;
 use super::peek_slot::PeekSlot;
 use super::policy::{ByClass, MailboxLoad, OnFull, Policy};
 use super::queue::{Batch, Joined, Pushed, Rejected, Stop, wake_all};
+use super::reserved::Precedence;
 use super::signal::Signal;
 use super::sync::atomic::{AtomicBool, Ordering::*};
 use super::sync::{Mutex, lock};
@@ -257,14 +258,14 @@ impl<T> Locked<T> {
         }
     }
 
-    pub(super) fn force_push(&self, value: T) -> Result<(), T> {
+    pub(super) fn force_push(&self, value: T, precedence: Precedence) -> Result<(), T> {
         {
             let mut state = lock(&self.state);
             if state.closed {
                 return Err(value);
             }
             let slot = state.messages.insert(value);
-            state.queue.push_reserved(slot);
+            state.queue.push_reserved(slot, precedence);
         }
         self.notify();
         Ok(())

@@ -14,6 +14,7 @@
 //! | `discipline` | the order of messages in the locked queue, and which ones are dropped |
 //! | `sojourn/` | [`Shedding`] by waiting time and class |
 //! | `fair` | fair queuing by key |
+//! | `reserved` | when a fair or adaptive queue serves timer, monitor and work messages |
 //! | `wait` | the list of senders that wait for capacity |
 //! | `signal` | the consumer's waker |
 //! | `claim` | the exclusive right to consume |
@@ -71,6 +72,7 @@ mod peek_slot;
 mod policy;
 mod prefetch;
 mod queue;
+mod reserved;
 mod signal;
 mod sojourn;
 mod spare_box;

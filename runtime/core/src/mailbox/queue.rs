@@ -14,6 +14,7 @@ use super::config::QueueConfig;
 use super::fifo::{Denied, Fifo, FifoConsumer};
 use super::locked::{Locked, LockedConsumer};
 use super::policy::{MailboxLoad, OnFull, Overflow, Policy};
+use super::reserved::Precedence;
 use super::signal::Signal;
 use super::wait::{WaitKey, Watchable};
 
@@ -150,9 +151,19 @@ impl<T> Queue<T> {
     /// Queues a message whose slot was reserved elsewhere, ignoring the capacity and the wait list.
     /// Returns the message if the queue is closed.
     pub(crate) fn force_push(&self, value: T) -> Result<(), T> {
+        self.push_reserved(value, Precedence::InRounds)
+    }
+
+    /// Like [`force_push`](Self::force_push), but a queue that does not serve in arrival order
+    /// serves this message before all others.
+    pub(crate) fn force_push_urgent(&self, value: T) -> Result<(), T> {
+        self.push_reserved(value, Precedence::Urgent)
+    }
+
+    fn push_reserved(&self, value: T, precedence: Precedence) -> Result<(), T> {
         match &self.kind {
             Kind::Fifo { fifo, .. } => fifo.force_push(value),
-            Kind::Locked(locked) => locked.force_push(value),
+            Kind::Locked(locked) => locked.force_push(value, precedence),
         }
     }
 
@@ -270,7 +281,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Returns whether a message in a [reserved slot](Self::force_push) overtakes queued messages.
+    /// Returns whether a message in a [reserved slot](Self::force_push) can overtake others.
     pub(crate) fn serves_reserved_first(&self) -> bool {
         match &self.kind {
             Kind::Fifo { .. } => false,

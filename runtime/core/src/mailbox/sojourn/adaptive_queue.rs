@@ -8,7 +8,8 @@
 //!   front.
 //! * Every dequeue checks all classes, including those that are not served. A starved queue
 //!   therefore counts as standing.
-//! * Messages in reserved slots have a queue of their own, which is served first and never shed.
+//! * Messages in reserved slots are never shed. Their [`ReservedQueue`] decides when they are
+//!   served.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -17,10 +18,11 @@ use super::Shedding;
 use super::standing::Standing;
 use crate::base::criticality::Criticality;
 use crate::mailbox::discipline::{Dequeued, Slot, Weighed};
+use crate::mailbox::reserved::{Precedence, ReservedQueue};
 
 /// See the [module](self).
 pub(in crate::mailbox) struct AdaptiveQueue {
-    reserved: VecDeque<Slot>,
+    reserved: ReservedQueue,
     /// The least critical first, as [`Criticality`] is ordered.
     classes: [Class; 3],
     /// The maximum waiting time in a standing queue.
@@ -41,15 +43,18 @@ impl AdaptiveQueue {
             standing: Standing::new(shedding.target, shedding.interval),
         };
         Self {
-            reserved: VecDeque::new(),
+            reserved: ReservedQueue::default(),
             classes: [class(), class(), class()],
             patience: shedding.interval / 2,
         }
     }
 
     pub(in crate::mailbox) fn len(&self) -> usize {
-        let ordinary: usize = self.classes.iter().map(|class| class.waiting.len()).sum();
-        self.reserved.len() + ordinary
+        self.reserved.len() + self.ordinary()
+    }
+
+    fn ordinary(&self) -> usize {
+        self.classes.iter().map(|class| class.waiting.len()).sum()
     }
 
     /// Returns whether a more critical queue is standing, so that a new message of this class would
@@ -102,12 +107,12 @@ impl AdaptiveQueue {
         class.waiting.push_back((message, since));
     }
 
-    pub(in crate::mailbox) fn push_reserved(&mut self, value: Slot) {
-        self.reserved.push_back(value);
+    pub(in crate::mailbox) fn push_reserved(&mut self, value: Slot, precedence: Precedence) {
+        self.reserved.push(value, precedence);
     }
 
     pub(in crate::mailbox) fn pop(&mut self, now: Instant) -> Option<Dequeued> {
-        if let Some(value) = self.reserved.pop_front() {
+        if let Some(value) = self.reserved.pop(self.ordinary()) {
             return Some(Dequeued::Reserved(value));
         }
         for class in &mut self.classes {
@@ -129,7 +134,7 @@ impl AdaptiveQueue {
     }
 
     pub(in crate::mailbox) fn trim(&mut self) {
-        self.reserved.shrink_to_fit();
+        self.reserved.trim();
         for class in &mut self.classes {
             class.waiting.shrink_to_fit();
         }

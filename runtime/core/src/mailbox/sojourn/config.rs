@@ -79,7 +79,8 @@ impl Shedding {
     /// the oldest one in that queue. Otherwise it is refused.
     ///
     /// A sender's messages of one class stay in order while that class is not congested. Monitor
-    /// messages come before all others.
+    /// messages come before all others. Timer messages and pulled work come next, but if they
+    /// follow each other without a gap, the other queued messages are served in between.
     ///
     /// Source: the detection of CoDel (RFC 8289); "controlled delay" and "adaptive LIFO" in Maurer,
     /// "Fail at Scale" (ACM Queue 13:8, 2015); criticality in "Site Reliability Engineering",

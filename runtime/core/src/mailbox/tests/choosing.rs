@@ -247,6 +247,29 @@ fn messages_in_reserved_slots_come_first_and_are_never_shed() {
 }
 
 #[test]
+fn reserved_messages_without_a_gap_take_turns_with_the_others() {
+    for queue in [adaptive(10), fair(10)] {
+        let reserve = |number| queue.force_push(letter(number, Ordinary)).unwrap();
+        let next = || pop(&queue).expect("something is queued").number;
+        push_all(&queue, (1..=3).map(|number| letter(number, Ordinary)));
+
+        // After a gap, a reserved message comes first again.
+        reserve(10);
+        assert_eq!([next(), next()], [10, 1]);
+        reserve(11);
+        reserve(12);
+        assert_eq!(next(), 11);
+
+        // This one arrives during a round. Only an urgent message interrupts the others' turn.
+        reserve(13);
+        assert_eq!([next(), next()], [12, 2]);
+        push_all(&queue, [letter(4, Ordinary)]);
+        queue.force_push_urgent(letter(20, Ordinary)).unwrap();
+        assert_eq!(drain(&queue), [20, 3, 13, 4]);
+    }
+}
+
+#[test]
 fn keys_take_turns_and_each_keeps_its_order() {
     let queue = fair(100);
     push_all(&queue, (0..50).map(|number| keyed(number, 1)));
