@@ -10,7 +10,8 @@ use crate::common::{Events, events, soon, system};
 use futures_util::FutureExt;
 use tokio::time::{Instant, sleep};
 use treewarden_runtime::{
-    Actor, ActorRef, Context, Failure, Mailbox, PushError, SpawnOptions, System, Work, WorkQueue,
+    Actor, ActorRef, Context, Failure, Mailbox, PushError, Shedding, SpawnOptions, System, Work,
+    WorkQueue,
     host::{HostHandle, HostSpec, Life},
 };
 
@@ -650,5 +651,100 @@ async fn task_that_keeps_returning_an_item_lets_another_take_it() {
         work.give_back();
         returns += 1;
         assert!(returns < 1000, "the other task has not run");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn item_that_only_the_message_function_has_read_is_not_lost() {
+    let queue = WorkQueue::new(8);
+    let a = reading_worker(&queue, |_| {}).await;
+    a.tell(Msg::Busy(SECOND)).await.unwrap();
+    settle().await;
+    queue.push(Job::Note(1)).await.unwrap();
+    a.stop();
+    soon(a.closed()).await;
+
+    let counts = queue.counts();
+    assert_eq!((counts.waiting, counts.held, counts.crashed), (1, 0, 0));
+    let work = soon(queue.next()).await.unwrap();
+    assert_eq!((*work, work.attempt()), (Job::Note(1), 1));
+}
+
+/// The function may have copied the item into the message, so the handler may have begun it.
+#[tokio::test(start_paused = true)]
+async fn item_that_the_message_function_has_read_is_lost_in_a_handler() {
+    let queue = WorkQueue::new(8);
+    let _a = reading_worker(&queue, |_| {}).await;
+    queue.push(Job::Note(1)).await.unwrap();
+    settle().await;
+
+    let counts = queue.counts();
+    assert_eq!((counts.waiting, counts.held, counts.lost), (0, 0, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn panic_of_the_message_function_fails_the_worker() {
+    let queue = WorkQueue::new(8);
+    let a = reading_worker(&queue, |_| panic!("told to")).await;
+    queue.push(Job::Note(1)).await.unwrap();
+    soon(a.closed()).await;
+    assert_eq!(queue.counts().lost, 1);
+}
+
+/// Spawns a worker that pulls once, and passes the item to `read` while it creates the message. Its
+/// handler drops the item without accessing it.
+async fn reading_worker(queue: &WorkQueue<Job>, read: fn(&Job)) -> ActorRef<Msg> {
+    struct Reading(WorkQueue<Job>, fn(&Job));
+
+    impl Actor for Reading {
+        type Msg = Msg;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            let read = self.1;
+            self.0.pull(cx, move |work| {
+                read(&work);
+                Msg::Work(work)
+            });
+            Ok(())
+        }
+
+        async fn handle(&mut self, msg: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+            if let Msg::Busy(time) = msg {
+                sleep(time).await;
+            }
+            Ok(())
+        }
+    }
+
+    let worker = system().spawn(Reading(queue.clone(), read));
+    settle().await;
+    worker
+}
+
+#[tokio::test(start_paused = true)]
+async fn worker_handles_its_other_messages_between_two_items() {
+    for mailbox in [
+        Mailbox::default(),
+        Mailbox::default().shed(Shedding::codel()),
+        Mailbox::default().shed(Shedding::adaptive().target(10 * SECOND)),
+        Mailbox::default().fair_by(|_: &Msg| ()),
+    ] {
+        let queue = WorkQueue::new(100);
+        while queue.try_push(Job::Take(SECOND)).is_ok() {}
+        let worker = Worker {
+            name: "a",
+            queue: queue.clone(),
+            log: Log::default(),
+        };
+        let options = SpawnOptions::new().mailbox(mailbox.clone());
+        let a = system().spawn_with(options, worker).unwrap();
+        settle().await;
+
+        for message in [Msg::Pull, Msg::Pull, Msg::Stop] {
+            a.tell(message).await.unwrap();
+        }
+        sleep(5 * SECOND).await;
+        assert_eq!(queue.counts().done, 1, "{mailbox:?}");
     }
 }

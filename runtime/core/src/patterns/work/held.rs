@@ -6,25 +6,39 @@
 use std::{
     fmt,
     ops::{Deref, DerefMut},
-    sync::{Arc, Mutex, OnceLock},
+    sync::{
+        Arc, Mutex, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use treewarden_base::sync::MutexExt;
 
 use super::{Inner, Item, pull::WorkerId};
 
-/// An item that its worker has not accessed yet. The worker's pull shares it while it is in the
-/// mailbox, and takes it back if the incarnation ends first.
-pub(super) type Unopened<T> = Arc<Mutex<Option<Item<T>>>>;
+/// The state that a [`Work`] shares with its worker's pull while it is in the mailbox.
+pub(super) struct Handover<T> {
+    /// The item, until its first access. The pull takes it back if the incarnation ends first.
+    pub(super) unopened: Mutex<Option<Item<T>>>,
+    /// Whether the item is in a message that no handler has received. Only the function that made
+    /// the message can have accessed it then. Relaxed: the mailbox orders all accesses.
+    is_in_transit: AtomicBool,
+}
+
+impl<T> Handover<T> {
+    pub(super) fn set_in_transit(&self, is_in_transit: bool) {
+        self.is_in_transit.store(is_in_transit, Ordering::Relaxed);
+    }
+}
 
 /// An item that a worker holds. It dereferences to the item.
 ///
 /// Call [`done`](Self::done) when the work is finished. If you drop it before, the worker counts as
-/// crashed. If the worker ends before the item was accessed, it returns to the head of the queue,
-/// and nothing is counted.
+/// crashed. If the worker ends before the item was accessed, or before its message has reached a
+/// handler, it returns to the head of the queue, and nothing is counted.
 #[must_use = "dropping it counts as a crash: call `done` when the work is finished"]
 pub struct Work<T: Send + 'static> {
-    unopened: Unopened<T>,
+    handover: Arc<Handover<T>>,
     /// The item, from its first access until it is settled.
     opened: OnceLock<Item<T>>,
     attempt: u32,
@@ -36,25 +50,29 @@ impl<T: Send + 'static> Work<T> {
     pub(super) fn new(item: Item<T>, queue: Arc<Inner<T>>, worker: Option<WorkerId>) -> Self {
         Self {
             attempt: item.attempt,
-            unopened: Arc::new(Mutex::new(Some(item))),
+            handover: Arc::new(Handover {
+                unopened: Mutex::new(Some(item)),
+                is_in_transit: AtomicBool::new(false),
+            }),
             opened: OnceLock::new(),
             queue,
             worker,
         }
     }
 
-    pub(super) fn unopened(&self) -> Unopened<T> {
-        self.unopened.clone()
+    pub(super) fn handover(&self) -> Arc<Handover<T>> {
+        self.handover.clone()
     }
 
     fn open(&self) -> &Item<T> {
         self.opened
-            .get_or_init(|| self.unopened.locked().take().expect(TAKEN_BACK))
+            .get_or_init(|| self.handover.unopened.locked().take().expect(TAKEN_BACK))
     }
 
     /// Removes the item, so that the destructor reports nothing.
     pub(super) fn take_item(&mut self) -> Item<T> {
-        let item = self.opened.take().or_else(|| self.unopened.locked().take());
+        let unopened = || self.handover.unopened.locked().take();
+        let item = self.opened.take().or_else(unopened);
         item.expect(TAKEN_BACK)
     }
 
@@ -106,8 +124,11 @@ impl<T: Send + 'static> DerefMut for Work<T> {
 impl<T: Send + 'static> Drop for Work<T> {
     fn drop(&mut self) {
         match self.opened.take() {
+            Some(item) if self.handover.is_in_transit.load(Ordering::Relaxed) => {
+                self.queue.settle(|state| state.items.push_front(item));
+            }
             Some(item) => self.queue.crashed(item, self.worker),
-            None => self.queue.take_back(&self.unopened),
+            None => self.queue.take_back(&self.handover),
         }
     }
 }

@@ -30,7 +30,7 @@ use tokio::{
 };
 use treewarden_base::sync::MutexExt;
 
-use self::held::Unopened;
+use self::held::Handover;
 pub use self::held::Work;
 use self::pull::{Pull, WorkerId};
 use crate::{
@@ -513,8 +513,8 @@ impl<T: Send + 'static> Inner<T> {
     }
 
     /// Returns an item to the front of the queue, unless its worker has accessed it.
-    fn take_back(self: &Arc<Self>, unopened: &Unopened<T>) {
-        let item = unopened.locked().take();
+    fn take_back(self: &Arc<Self>, handover: &Handover<T>) {
+        let item = handover.unopened.locked().take();
         if let Some(item) = item {
             self.settle(|state| state.items.push_front(item));
         }

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_base::sync::MutexExt;
 
-use super::{Inner, Unopened, Work, WorkQueue};
+use super::{Handover, Inner, Work, WorkQueue};
 use crate::{
     actor::{
         Actor,
@@ -38,8 +38,11 @@ impl<T: Send + 'static> WorkQueue<T> {
     ///
     /// An actor has at most one pending pull, and pulling again before the item has reached its
     /// handler has no effect. The pull ends with the incarnation, and an item that is still in the
-    /// mailbox then returns to the queue. `message` must not block, and must put the item into its
-    /// message.
+    /// mailbox then returns to the queue. If `message` has accessed the item, it returns only when
+    /// the actor has restarted or stopped.
+    ///
+    /// `message` must not block, and must put the item into its message. If it panics, the actor
+    /// fails.
     pub fn pull<A: Actor>(
         &self,
         cx: &Context<A>,
@@ -113,7 +116,7 @@ struct State<M, T: Send + 'static> {
     /// The pull's key among the incarnation's resources, until the incarnation ends or the message
     /// leaves the mailbox.
     resource_key: Option<usize>,
-    in_mailbox: Option<Unopened<T>>,
+    in_mailbox: Option<Arc<Handover<T>>>,
 }
 
 type Make<M, T> = Box<dyn FnOnce(Work<T>) -> M + Send>;
@@ -130,17 +133,22 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
             return Err(work);
         };
 
-        let unopened = work.unopened();
-        let Ok(message) = crate::failure::panics::contain(|| make(work)) else {
-            tracing::error!(path = %owner.core.path(), "the function that makes a message of work panicked");
-            return Ok(());
+        // Without a message, the worker would never pull again, so a panic fails it.
+        let handover = work.handover();
+        let message = match crate::failure::panics::contain(|| make(work)) {
+            Ok(message) => message,
+            Err(panic) => {
+                owner.fail_by_panic(self.worker.1, "the function of a pull", &panic);
+                return Ok(());
+            }
         };
+        handover.set_in_transit(true);
 
         // If the incarnation has ended or the mailbox has closed in the meantime, the message is
         // dropped here, and the work goes back.
         let has_ended = {
             let mut state = self.state.locked();
-            state.in_mailbox = Some(unopened);
+            state.in_mailbox = Some(handover);
             state.resource_key.is_none()
         };
         if !has_ended {
@@ -153,6 +161,14 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
 impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
     fn incarnation(&self) -> u64 {
         self.worker.1
+    }
+
+    // The run loop calls this just before it passes the message to a handler.
+    fn is_void(&self, _handled: u64) -> bool {
+        if let Some(handover) = &self.state.locked().in_mailbox {
+            handover.set_in_transit(false);
+        }
+        false
     }
 
     fn release(self: Arc<Self>) {
@@ -192,8 +208,8 @@ impl<M: Send + 'static, T: Send + 'static> Resource for ActorPull<M, T> {
             drop(withdrawn);
 
             // Only the next incarnation discards the message, and it may never manage to start.
-            if let Some(unopened) = in_mailbox {
-                queue.take_back(&unopened);
+            if let Some(handover) = in_mailbox {
+                queue.take_back(&handover);
             }
         }
     }
