@@ -128,6 +128,7 @@ pub(super) fn queue<R: Routes>(
     // near ones, then the others.
     let rounds = 1 + usize::from(balancer.stays_near);
     let mut scan_offsets = 0..rounds * targets.len();
+    let mut scan_tier = None;
 
     loop {
         let is_unreachable = |index: usize| {
@@ -140,7 +141,7 @@ pub(super) fn queue<R: Routes>(
                 passed_over.contains(&index) || is_unreachable(index)
             })
         } else {
-            let tier = Tier::of(targets);
+            let tier = *scan_tier.get_or_insert_with(|| Tier::of(targets));
             scan_offsets.find_map(|offset| {
                 // The scan starts at the policy's last choice, so that senders do not all overflow
                 // to the first target.
@@ -404,6 +405,7 @@ mod tests {
         IsFull,
         /// Unreachable, although it reports itself as available.
         IsLost,
+        IsUnavailable,
     }
 
     struct Peer {
@@ -411,6 +413,7 @@ mod tests {
         mood: Mood,
         is_near: bool,
         tried: AtomicUsize,
+        checked: AtomicUsize,
         measured: Measured,
     }
 
@@ -430,7 +433,8 @@ mod tests {
             &self.measured
         }
         fn is_available(&self) -> bool {
-            true
+            self.checked.fetch_add(1, Ordering::Relaxed);
+            self.mood != Mood::IsUnavailable
         }
         fn is_current(&self) -> bool {
             false
@@ -446,7 +450,7 @@ mod tests {
             match self.mood {
                 Mood::Takes => Ok(()),
                 Mood::IsFull => Err(Refusal::Full(message)),
-                Mood::IsLost => Err(Refusal::Unreachable(message)),
+                Mood::IsLost | Mood::IsUnavailable => Err(Refusal::Unreachable(message)),
             }
         }
         /// A peer becomes unreachable while a sender waits for it.
@@ -478,6 +482,7 @@ mod tests {
                 mood,
                 is_near: number < near,
                 tried: AtomicUsize::new(0),
+                checked: AtomicUsize::new(0),
                 measured: Measured::default(),
             };
             Self {
@@ -531,6 +536,16 @@ mod tests {
                 assert_eq!(unrouted, Err(Unrouted::NobodyEligible("two")));
             }
         }
+    }
+
+    #[test]
+    fn scan_of_full_targets_checks_each_target_only_a_few_times() {
+        let mut moods = [Mood::IsFull; 1000];
+        moods[..500].fill(Mood::IsUnavailable);
+        let peers = Peers::new(Routing::RoundRobin, 1000, &moods);
+        assert_eq!(try_tell(&peers, None, "one"), Err(Unrouted::Full("one")));
+        let checked = peers.peers[0].checked.load(Ordering::Relaxed);
+        assert!(checked < 20, "{checked}");
     }
 
     #[test]
