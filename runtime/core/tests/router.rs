@@ -859,3 +859,29 @@ async fn quorum_above_the_number_of_workers_names_that_cause() {
     let expected = "0 answers of 3 needed; there are not enough workers";
     assert_eq!(error.to_string(), expected);
 }
+
+#[tokio::test(start_paused = true)]
+async fn keys_spread_over_workers_of_several_systems_with_one_path() {
+    let spawn = |number| {
+        System::new(format!("system-{number}")).spawn(Worker {
+            number,
+            takes: Duration::ZERO,
+            handled: Arc::default(),
+        })
+    };
+    let workers: Vec<_> = (0..4).map(spawn).collect();
+    let forward = seeded(Routing::Rendezvous);
+    let backward = seeded(Routing::Rendezvous);
+    for (first, last) in workers.iter().zip(workers.iter().rev()) {
+        forward.add(first.clone());
+        backward.add(last.clone());
+    }
+
+    let mut shares = [0; 4];
+    for key in 0..400_u64 {
+        let owner = forward.ask_by(&key, Msg::Who).await.unwrap();
+        assert_eq!(backward.ask_by(&key, Msg::Who).await.unwrap(), owner);
+        shares[owner as usize] += 1;
+    }
+    assert!(shares.iter().all(|&share| share > 70), "{shares:?}");
+}

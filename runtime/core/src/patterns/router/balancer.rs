@@ -305,6 +305,10 @@ impl<T: Target, E: Fn(usize) -> bool> Candidates for TargetCandidates<'_, T, E> 
         self.targets[index].identity()
     }
 
+    fn tie_breaker(&self, index: usize) -> u64 {
+        self.targets[index].tie_breaker()
+    }
+
     fn outstanding(&self, index: usize) -> usize {
         let target = &self.targets[index];
         let in_flight = target.measured().in_flight();

@@ -62,6 +62,10 @@ pub trait Candidates {
     fn is_eligible(&self, index: usize) -> bool;
     /// Returns an identity that is stable across restarts and resizes.
     fn identity(&self, index: usize) -> u64;
+    /// Returns a stable number that divides the keys among candidates with the same identity.
+    fn tie_breaker(&self, _index: usize) -> u64 {
+        0
+    }
     /// Returns the candidate's number of outstanding messages.
     fn outstanding(&self, index: usize) -> usize;
     /// Returns the candidate's latency in nanoseconds, or `None` if it is unknown.
@@ -92,9 +96,16 @@ pub fn choose(routing: Routing, draw: Draw, candidates: &impl Candidates) -> Opt
 
 /// Returns the eligible candidate with the highest combined hash of identity and key.
 fn highest(key: u64, candidates: &impl Candidates) -> Option<usize> {
+    let hash = |number| mix(key ^ mix(number));
+    let second_hash = |index| hash(candidates.tie_breaker(index));
     (0..candidates.count())
         .filter(|&index| candidates.is_eligible(index))
-        .max_by_key(|&index| mix(key ^ mix(candidates.identity(index))))
+        .map(|index| (index, hash(candidates.identity(index))))
+        .max_by(|&(one, one_hash), &(other, other_hash)| {
+            let break_tie = || second_hash(one).cmp(&second_hash(other));
+            one_hash.cmp(&other_hash).then_with(break_tie)
+        })
+        .map(|(index, _)| index)
 }
 
 fn at_turn(draw: Draw, candidates: &impl Candidates) -> Option<usize> {

@@ -32,6 +32,10 @@ pub trait Target: Send + Sync + 'static {
     fn name(&self) -> Self::Name;
     /// Returns an identity that is stable across restarts and resizes. Keys are assigned by it.
     fn identity(&self) -> u64;
+    /// Returns a stable number that divides the keys among targets with the same identity.
+    fn tie_breaker(&self) -> u64 {
+        0
+    }
     /// Returns the router's measurements of this target.
     fn measured(&self) -> &Measured;
     /// Returns whether the target accepts messages, as far as is known locally. The router handles

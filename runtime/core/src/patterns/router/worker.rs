@@ -58,6 +58,11 @@ impl<M: Send + 'static> Target for Worker<M> {
         self.identity
     }
 
+    /// A path is unique only within its system.
+    fn tie_breaker(&self) -> u64 {
+        hash_of(self.reference.system().name())
+    }
+
     fn measured(&self) -> &Measured {
         &self.measured
     }
