@@ -469,3 +469,33 @@ async fn large_gather_yields_while_it_selects_its_workers() {
     let too_few = gather.await.unwrap_err();
     assert_eq!(too_few.gathered.failures.len(), SUBSCRIBERS);
 }
+
+#[tokio::test]
+async fn large_gather_that_ends_early_drops_its_asks_in_slices() {
+    let system = System::new("test");
+    let router = Router::new(Routing::RoundRobin);
+    (0..SUBSCRIBERS).for_each(|_| router.add(system.spawn(Runner)));
+    let in_flight = || -> usize { router.workers().iter().map(|load| load.in_flight).sum() };
+
+    // This task never yields, so no worker runs. Only the last request gets a reply.
+    let asked = AtomicUsize::new(0);
+    let question = |reply: Reply<()>| {
+        if asked.fetch_add(1, SeqCst) == SUBSCRIBERS - 1 {
+            reply.send(());
+            return async {}.boxed();
+        }
+        async { reply.send(()) }.boxed()
+    };
+    let mut gather = router.gather(question).first().into_future();
+    let mut before = 0;
+    loop {
+        let is_done = poll!(&mut gather).is_ready();
+        let now = in_flight();
+        assert!(now.abs_diff(before) <= 128, "from {before} to {now}");
+        before = now;
+        if is_done {
+            break;
+        }
+    }
+    assert_eq!((asked.load(SeqCst), in_flight()), (SUBSCRIBERS, 0));
+}

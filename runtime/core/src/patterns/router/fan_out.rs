@@ -12,10 +12,10 @@ use crate::message::scope::{self, Probe};
 
 /// The number of futures after which [`FanOut::poll`] yields. Tokio polls a task that wakes itself
 /// up to 61 times before it serves timers and sockets, so their tasks wait for that many slices.
-const POLLS_MAX: usize = 56;
+pub(super) const POLLS_MAX: usize = 56;
 
 /// A pass over at most this many workers does not yield. It takes about a millisecond.
-const WHOLE_MAX: usize = 4096;
+pub(super) const WHOLE_MAX: usize = 4096;
 
 /// Returns whether a pass over `total` workers yields after it has visited `visited` of them.
 pub(super) fn ends_slice(visited: usize, total: usize) -> bool {

@@ -17,7 +17,7 @@ use super::{
     Router,
     balancer::{Routes, Tier},
     error::RoutedAskError,
-    fan_out::{FanOut, ends_slice},
+    fan_out::{FanOut, POLLS_MAX, WHOLE_MAX, ends_slice},
     send::ask_target,
     target::{AskTerms, Target},
 };
@@ -246,6 +246,13 @@ where
             }
         };
         poll_fn(|cx| asks.poll(cx, &mut unstarted, &mut settle)).await;
+
+        // Dropping thousands of asks at once would keep the other tasks from this thread.
+        if asks.pending() + unstarted.len() > WHOLE_MAX {
+            while asks.drop_slice(POLLS_MAX) || unstarted.nth(POLLS_MAX - 1).is_some() {
+                YieldNow::default().await;
+            }
+        }
     }
 
     let needed = match need {
