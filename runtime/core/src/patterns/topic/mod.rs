@@ -29,6 +29,10 @@ use crate::{base::dead_letter_reason::DeadLetterReason, message::dead_letter::De
 const DELIVERIES_PER_MESSAGE: usize = 32;
 
 /// The policy for a subscriber whose mailbox is full.
+///
+/// The mailbox's own policy applies first. A mailbox that drops messages on overflow never counts as
+/// full. If a mailbox does not let senders wait, [`Wait`](Self::Wait) acts like
+/// [`Miss`](Self::Miss).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SlowSubscriber {
     /// The publisher waits for the subscriber, so one slow subscriber slows all publishers.
