@@ -284,3 +284,30 @@ async fn recycled_actor_handles_its_queue_first() {
         assert_eq!(world.lines.recv().await.unwrap(), expected);
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn busy_descendant_gets_the_shutdown_time_of_a_change() {
+    let with_twig = |lines: Lines, parent| async move {
+        let top = linked(lines.clone(), parent).await?;
+        Puppet::spawn_linked(Some("twig".into()), Puppet, (lines, false), top.get_cell()).await?;
+        Ok(top)
+    };
+    let mut patient = None;
+    let hasty = |child: Child| {
+        let time = Duration::from_secs(30);
+        patient = Some(child.clone().shutdown(Shutdown::Timeout(time)));
+        child.shutdown(Shutdown::Timeout(Duration::ZERO))
+    };
+    let mut world = World::spawning(hasty, with_twig).await;
+    assert_eq!(world.next().await, "started");
+    let app = Supervisor::one_for_one("app").children(patient);
+    world.tree.change(app).await.unwrap();
+
+    let twig = ractor::registry::where_is("twig").unwrap();
+    twig.send_message("block".to_owned()).unwrap();
+    assert_eq!(world.next().await, "blocking");
+    world.tell("fail");
+    assert_eq!([world.next().await, world.next().await], ["started"; 2]);
+    assert_eq!(world.tree.inspect().children[0].last_exits.len(), 1);
+    assert!(world.tree.shutdown().await.is_clean());
+}

@@ -49,7 +49,7 @@ impl RactorKind {
         RactorKind {
             terms: Terms {
                 drain: Arc::default(),
-                descendants_max: DESCENDANTS_MAX,
+                descendants_max: Arc::new(Mutex::new(DESCENDANTS_MAX)),
             },
             child,
             factory,
@@ -70,7 +70,7 @@ impl ChildKind for RactorKind {
     }
 
     fn configure(&mut self, _: Restart, shutdown: Shutdown) {
-        self.terms.descendants_max = match shutdown {
+        *self.terms.descendants_max.locked() = match shutdown {
             Shutdown::Timeout(timeout) => timeout,
             Shutdown::BrutalKill | Shutdown::Infinity => DESCENDANTS_MAX,
         };
@@ -115,13 +115,14 @@ impl ChildKind for RactorKind {
     }
 }
 
-/// What an incarnation takes from the child's specification.
+/// What an incarnation takes from the child's specification. It is shared, because a change applies
+/// to the exit of a running incarnation.
 #[derive(Clone)]
 struct Terms {
     /// Whether the latest stop lets the actor handle its queued messages first.
     drain: Arc<AtomicBool>,
     /// How long the actors below it may take to end after it.
-    descendants_max: Duration,
+    descendants_max: Arc<Mutex<Duration>>,
 }
 
 /// Runs one incarnation until it exits, and returns the reason.
@@ -160,10 +161,8 @@ async fn run(
     descendants.add_below(&sentinel);
     sentinel.kill();
     ended(&sentinel).await;
-    if timeout(terms.descendants_max, descendants.ended())
-        .await
-        .is_err()
-    {
+    let time_max = *terms.descendants_max.locked();
+    if timeout(time_max, descendants.ended()).await.is_err() {
         tracing::warn!("an actor below a ractor child has outlasted that child's shutdown time");
     }
     reason
