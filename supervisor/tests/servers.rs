@@ -191,3 +191,20 @@ async fn setting_applies_to_a_server_with_a_slash_in_its_name() {
     let report = tree.shutdown().await;
     assert!(report.is_clean(), "{report}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn open_connections_get_the_shutdown_time_of_a_change() {
+    let (clients, listener) = mpsc::channel(1);
+    let server = Child::server("api", listener, |(), _| sleep(20 * SECOND));
+    let app = |time| {
+        let server = server.clone().shutdown(Shutdown::Timeout(time));
+        Supervisor::one_for_one("app").child(server)
+    };
+    let tree = start(app(SECOND)).await;
+    clients.send(()).await.unwrap();
+    settle().await;
+
+    tree.change(app(60 * SECOND)).await.unwrap();
+    let report = tree.shutdown().await;
+    assert!(report.is_clean(), "{report}");
+}

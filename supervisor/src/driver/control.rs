@@ -24,6 +24,7 @@ pub(crate) enum Wait {
 /// The requests of a child's handle.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Requests {
+    /// For a child without a handle, this is the setting of its specification.
     pub(crate) shutdown: Option<Shutdown>,
     /// Whether the configuration has set the child's shutdown, which the handle then cannot change.
     pub(crate) is_shutdown_configured: bool,

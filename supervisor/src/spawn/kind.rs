@@ -16,6 +16,7 @@ use crate::child::{TaskContext, TaskFactory, TaskFuture, TaskKind};
 use crate::driver::ChildSite;
 use crate::driver::control::{Control, Wait};
 use crate::events::tree_log::{Blame, TreeLog};
+use crate::machine::{Restart, Shutdown};
 use crate::spec::{ChildContext, ChildKind};
 
 /// How a spawned future learns that it should return.
@@ -171,6 +172,13 @@ impl ChildKind for SpawnedKind {
             "spawned task".into()
         } else {
             "task".into()
+        }
+    }
+
+    /// Passes the setting of a listed server on to its open connections.
+    fn configure(&mut self, _: Restart, shutdown: Shutdown) {
+        if !self.control.has_handle {
+            self.control.requests.locked().shutdown = Some(shutdown);
         }
     }
 

@@ -68,8 +68,8 @@ fn note_source(cell: &SupervisorCell, core: &mut Core) {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Setting {
     pub(super) shutdown: Shutdown,
-    /// The server of a connection. The setting of its handle takes precedence, and may arrive after
-    /// the first connection.
+    /// The server of a connection. Its current setting takes precedence, because its handle or a
+    /// change may set that after the connection has started.
     pub(super) server: Option<Arc<Control>>,
     /// The token of a connection. A stop cancels it here, because its server may be gone.
     #[cfg(feature = "server")]
