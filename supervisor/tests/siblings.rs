@@ -8,8 +8,8 @@ use crate::common::{Log, Order, actor, puppet, settle, system};
 use tokio::sync::Notify;
 use treewarden_runtime::{Actor, ActorRef, Context, ExitReason, Failure};
 use treewarden_supervisor::{
-    AdminError, Child, PartitionSupervisor, Partitions, Pool, Restart, Shutdown, SiblingError,
-    StartError, Supervisor, Tree, Workers,
+    AdminError, Backoff, Child, PartitionSupervisor, Partitions, Pool, Restart, Shutdown,
+    SiblingError, StartError, Supervisor, Tree, Workers,
 };
 
 /// Returns a child that messages its sibling at each start, and fails when `fails` is notified.
@@ -364,4 +364,19 @@ async fn dependency_without_an_address_is_not_reported_as_missing() {
             assert!(error.contains("takes no messages"), "{error}");
         }
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn future_that_awaits_its_group_has_no_unfinished_work() {
+    let backoff = Backoff::constant(Duration::from_secs(10));
+    let idle = |_: ActorRef<Order>| std::future::pending();
+    let app = Supervisor::rest_for_one("app")
+        .child(puppet("store", &Log::default()).backoff(backoff))
+        .child(Child::using("store").future("poller", idle));
+    let tree = app.start(&system()).await.unwrap();
+    actor(&tree, "store").tell(Order::Fail).await.unwrap();
+    settle().await;
+
+    let report = tree.shutdown().await;
+    assert!(report.is_clean(), "{report}");
 }

@@ -29,7 +29,7 @@ pub use self::kept::Kept;
 #[cfg(all(unix, feature = "process"))]
 pub use self::process::{GroupKilled, Output, Process, ProcessFailed};
 pub use self::task::TaskContext;
-pub(crate) use self::task::{TaskFactory, TaskFuture, TaskKind};
+pub(crate) use self::task::{Style, TaskFactory, TaskFuture, TaskKind};
 use crate::machine::ChildSpec;
 use crate::spec::{Child, ChildContext, ChildKind, ChildOptions, Supervisor, contained};
 
@@ -200,7 +200,7 @@ impl Child {
             Ok(Box::new(task::TaskKind::new(
                 context,
                 factory.clone(),
-                task::Style::Task,
+                Style::Task,
             )))
         })
     }
@@ -208,10 +208,11 @@ impl Child {
     /// Builds a task kind whose factory is not shared with other supervisors.
     pub(crate) fn host_task(
         context: ChildContext,
+        style: Style,
         start: impl FnMut(TaskContext) -> TaskFuture + Send + 'static,
     ) -> Box<dyn ChildKind> {
         let start = Arc::new(Mutex::new(start));
-        Box::new(task::TaskKind::new(context, start, task::Style::Task))
+        Box::new(task::TaskKind::new(context, start, style))
     }
 
     /// Creates a child that runs a new plain future for each incarnation. It counts as started
@@ -236,7 +237,7 @@ impl Child {
             Ok(Box::new(task::TaskKind::new(
                 context,
                 factory.clone(),
-                task::Style::Future,
+                Style::Future,
             )))
         })
     }

@@ -32,11 +32,13 @@ pub(crate) type TaskFactory = dyn FnMut(TaskContext) -> TaskFuture + Send;
 
 /// How a future interacts with its supervisor.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Style {
+pub(crate) enum Style {
     /// The future reports readiness, and is notified when it should stop.
     Task,
     /// The future is unaware of the supervisor.
     Future,
+    /// A task that wraps a plain future, so that a missing dependency fails its start.
+    WrappedFuture,
 }
 
 /// Connects a task to its supervisor. The task uses it to report readiness and to learn when to
@@ -216,7 +218,7 @@ impl TaskKind {
 impl ChildKind for TaskKind {
     fn kind(&self) -> Cow<'static, str> {
         match self.style {
-            Style::Task => "task".into(),
+            Style::Task | Style::WrappedFuture => "task".into(),
             Style::Future => "future".into(),
         }
     }
@@ -382,7 +384,7 @@ async fn run(
 
     // A task is notified of a stop and keeps running. A plain future can only be dropped.
     let dropped_at = match style {
-        Style::Task => ChildCommand::Kill,
+        Style::Task | Style::WrappedFuture => ChildCommand::Kill,
         Style::Future => ChildCommand::Stop,
     };
     let mut contexts_live = true;

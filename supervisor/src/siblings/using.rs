@@ -8,7 +8,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Actor, Failure, Init};
 
 use super::Siblings;
-use crate::child::{BlockingContext, TaskContext, TaskFuture};
+use crate::child::{BlockingContext, Style, TaskContext, TaskFuture};
 use crate::spec::Child;
 
 /// A builder for a child with dependencies, whose methods select the kind of child. See
@@ -97,6 +97,18 @@ impl<S> Using<S> {
         Fut: Future<Output = Result<(), E>> + Send + 'static,
         E: Into<Failure>,
     {
+        self.styled_task(id.into(), Style::Task, factory)
+    }
+
+    #[track_caller]
+    fn styled_task<Given, F, Fut, E>(self, id: Arc<str>, style: Style, factory: F) -> Child
+    where
+        S: Siblings<Given>,
+        Given: 'static,
+        F: FnMut(TaskContext, Given) -> Fut + Send + 'static,
+        Fut: Future<Output = Result<(), E>> + Send + 'static,
+        E: Into<Failure>,
+    {
         let factory = Arc::new(Mutex::new(factory));
         Child::placed(id, move |context, place| {
             // As for an actor, `find` resolves the dependencies at each start.
@@ -111,7 +123,7 @@ impl<S> Using<S> {
                     Err(failure) => Box::pin(ready(Err(failure))),
                 }
             };
-            Ok(Child::host_task(context, start))
+            Ok(Child::host_task(context, style, start))
         })
     }
 
@@ -125,7 +137,7 @@ impl<S> Using<S> {
         F: FnMut(Given) -> Fut + Send + 'static,
         Fut: Future<Output = ()> + Send + 'static,
     {
-        self.task(id, move |cx, given| {
+        self.styled_task(id.into(), Style::WrappedFuture, move |cx, given| {
             let future = factory(given);
             async move {
                 cx.ready();
