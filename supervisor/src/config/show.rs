@@ -76,11 +76,7 @@ fn write(path: &str, nodes: &[Node], text: &mut String) {
     settings.retain(|shown| fields.insert(shown.field));
     *text += &section(path, &settings);
 
-    let is_below = |node: &&Node| {
-        node.path
-            .rsplit_once('/')
-            .is_some_and(|(above, _)| above == path)
-    };
+    let is_below = |node: &&Node| is_directly_below(&node.path, path, nodes);
 
     // The direct children are collected with one node for each path.
     let mut children: Vec<&Node> = Vec::new();
@@ -106,6 +102,14 @@ fn write(path: &str, nodes: &[Node], text: &mut String) {
     for child in children {
         write(&child.path, nodes, text);
     }
+}
+
+/// Returns whether `above` is the nearest node above `path`. An ID may contain slashes.
+fn is_directly_below(path: &str, above: &str, nodes: &[Node]) -> bool {
+    let prefixes = path.rmatch_indices('/').map(|(at, _)| &path[..at]);
+    let mut prefixes = prefixes.take_while(|prefix| prefix.len() >= above.len());
+    let is_node = |prefix: &&str| *prefix == above || nodes.iter().any(|node| node.path == *prefix);
+    path.starts_with(above) && prefixes.find(is_node) == Some(above)
 }
 
 fn section(path: &str, settings: &[Shown]) -> String {

@@ -587,3 +587,14 @@ async fn configured_size_keeps_other_children_and_survives_a_change() {
     supervisor.change(pool.child()).await.unwrap();
     assert_eq!(pool.find::<Reply<()>>(&tree).unwrap().count(), 7);
 }
+
+#[tokio::test(start_paused = true)]
+async fn show_includes_children_with_a_slash_in_their_id() {
+    let leaf = Child::future("a/b", std::future::pending::<()>);
+    let tree = Supervisor::one_for_one("shop").child(Supervisor::one_for_one("x/y").child(leaf));
+    let shown = read("", &[]).unwrap().show(&tree).unwrap();
+    for path in ["/shop/x/y", "/shop/x/y/a/b"] {
+        let header = format!("[tree.{path:?}]");
+        assert_eq!(shown.matches(&header).count(), 1, "{shown}");
+    }
+}
