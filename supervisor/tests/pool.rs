@@ -7,7 +7,9 @@ use std::time::Duration;
 use crate::common::{Log, Order, failing, puppet, settle, system};
 use tokio::time::{Instant, sleep};
 use treewarden_runtime::{Actor, Context, Failure, Reply, RouteError, Routing, System};
-use treewarden_supervisor::{Autoscale, Backoff, Child, Pool, Supervisor, Tree, Workers};
+use treewarden_supervisor::{
+    Autoscale, Backoff, Child, Pool, Supervisor, Tree, Workers,
+};
 
 const IDS: [&str; 8] = ["0", "1", "2", "3", "4", "5", "6", "7"];
 const SECOND: Duration = Duration::from_secs(1);
@@ -558,5 +560,53 @@ async fn change_keeps_the_size_of_a_pool() {
         settle().await;
         assert_eq!(supervisor.count_children().await.unwrap().active, size);
         assert_eq!(workers.count(), size);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn change_applies_a_new_size_in_the_code() {
+    for size in [1, 5] {
+        let log = Log::default();
+        let (tree, workers) = start(&system(), &pool(&log, 3)).await;
+        workers.resize(4).await.unwrap();
+        let supervisor = tree.supervisor("pool").unwrap();
+        let changed = pool(&log, size);
+        supervisor.change(changed.child()).await.unwrap();
+        supervisor.kill();
+        settle().await;
+        assert_eq!(supervisor.count_children().await.unwrap().active, size);
+
+        // From now on, this is the size that a resize overrides.
+        workers.resize(2).await.unwrap();
+        supervisor.change(changed.child()).await.unwrap();
+        assert_eq!(changed.find::<Order>(&tree).unwrap().count(), 2);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn resize_aligns_the_handles_from_before_and_after_a_new_size() {
+    for (in_code, size) in [1, 5]
+        .into_iter()
+        .flat_map(|n| (1..=6).map(move |m| (n, m)))
+    {
+        for uses_old_handle in [true, false] {
+            let log = Log::default();
+            let (tree, old) = start(&system(), &pool(&log, 3)).await;
+            let supervisor = tree.supervisor("pool").unwrap();
+            let changed = pool(&log, in_code);
+            supervisor.change(changed.child()).await.unwrap();
+            if in_code == 5 {
+                supervisor.restart_child("3").await.unwrap();
+            }
+            let new = changed.find::<Order>(&tree).unwrap();
+            assert_eq!((old.count(), new.count()), (3, in_code));
+
+            let handle = if uses_old_handle { &old } else { &new };
+            handle.resize(size).await.unwrap();
+            assert_eq!(old.all(), new.all());
+            let counts = supervisor.count_children().await.unwrap();
+            let found = [old.router().count(), counts.active, counts.workers];
+            assert_eq!(found, [size; 3], "from {in_code}");
+        }
     }
 }

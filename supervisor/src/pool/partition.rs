@@ -111,7 +111,10 @@ impl PartitionSupervisor {
 
     pub(super) fn factory(&self) -> Equal {
         let plan = Contained::new(self.clone(), self.supervisor.id.clone());
-        Equal(Arc::new(move |number| plan.partition(number)))
+        Equal {
+            make: Arc::new(move |number| plan.partition(number)),
+            size_in_code: self.partitions,
+        }
     }
 
     fn partition(&self, number: usize) -> Child {

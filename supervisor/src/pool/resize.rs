@@ -3,7 +3,8 @@
 //! The supervisor can restart between any two steps, and then runs the children of its
 //! specification. Each change of that specification is therefore one call, and the members of the
 //! handle follow it: after any error, they are again the children of the specification. Each step is
-//! applied to all handles of the supervisor.
+//! applied to all handles of the supervisor. Handles differ only after `Tree::change` has set a new
+//! size, and the next resize aligns them.
 
 use std::any::Any;
 use std::sync::{Arc, Weak};
@@ -83,12 +84,7 @@ pub(super) async fn resize(members: &Arc<impl Members>, size: usize) -> Result<(
     let resizing = task::spawn_on(runtime, async move {
         let resizer = members.resizer();
         let _turn = resizer.tree.cell.resize_turn.lock().await;
-        let size = size.max(1);
-        if size < members.count() {
-            resizer.shrink(&*members, size).await
-        } else {
-            resizer.grow(&*members, size).await
-        }
+        resizer.resize(&*members, size.max(1)).await
     });
 
     // The program's factory may panic. The task is aborted only when its runtime shuts down.
@@ -114,6 +110,12 @@ impl Resizer {
         live.filter_map(|handle| handle.downcast().ok()).collect()
     }
 
+    /// Returns the number of members that all handles have.
+    fn common_count<T: Members>(&self) -> usize {
+        let counts = self.handles::<T>().into_iter().map(|handle| handle.count());
+        counts.min().unwrap_or_default()
+    }
+
     /// Makes a child a member of all handles.
     fn admit<T: Members>(&self, number: usize) -> Result<(), CallError> {
         let member = self.actor(number)?;
@@ -133,8 +135,25 @@ impl Resizer {
         Ok(())
     }
 
-    async fn shrink<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
-        let before = members.count();
+    async fn resize<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
+        let specified = self.tree.cell.core.locked().member_count();
+        let counts = self.handles::<T>().into_iter().map(|handle| handle.count());
+        let before = counts.fold(specified, usize::max);
+        if size < before {
+            self.shrink(members, size, before).await?;
+            if self.common_count::<T>() >= size {
+                return Ok(());
+            }
+        }
+        self.grow(members, size).await
+    }
+
+    async fn shrink<T: Members>(
+        &self,
+        members: &T,
+        size: usize,
+        before: usize,
+    ) -> Result<(), CallError> {
         self.specify(size, before).await?;
         let replaced = self.replace_gone(members, size).await;
         T::truncate(&self.handles(), size).await;
@@ -146,10 +165,10 @@ impl Resizer {
         self.specify(size, size).await?;
         let replaced = self.replace_gone(members, size).await;
 
-        for number in members.count()..size {
+        for number in self.common_count::<T>()..size {
             let started = self.start(number).await;
             if let Err(error) = started.and_then(|()| self.admit::<T>(number)) {
-                self.roll_back(members, size).await;
+                self.roll_back::<T>(size).await;
                 return Err(error);
             }
         }
@@ -165,8 +184,8 @@ impl Resizer {
     }
 
     /// Removes the children that have not become members. The caller returns its own error.
-    async fn roll_back<T: Members>(&self, members: &T, size: usize) {
-        let started = members.count();
+    async fn roll_back<T: Members>(&self, size: usize) {
+        let started = self.common_count::<T>();
         if self.specify(started, size).await.is_ok() {
             let _ = self.remove(started, size).await;
             // A handle that was created during the resize has all the children.

@@ -211,7 +211,7 @@ impl Supervisor {
     /// Sets the number of identical children, if the supervisor has their factory. Those that stay
     /// keep their specifications, and so do the other children.
     pub(crate) fn set_size(&mut self, size: usize) {
-        let Some(Equal(make)) = &self.equal else {
+        let Some(Equal { make, .. }) = &self.equal else {
             return;
         };
         let children = &mut self.children;

@@ -11,9 +11,14 @@ use treewarden_runtime::Failure;
 
 use super::{Child, Supervisor};
 
-/// A factory that builds one of several identical children from its number.
+/// The factory of several identical children.
 #[derive(Clone)]
-pub(crate) struct Equal(pub(crate) Arc<dyn Fn(usize) -> Child + Send + Sync>);
+pub(crate) struct Equal {
+    /// Builds a child from its number.
+    pub(crate) make: Arc<dyn Fn(usize) -> Child + Send + Sync>,
+    /// The number of children in the code. The configuration and resizes override it.
+    pub(crate) size_in_code: usize,
+}
 
 impl fmt::Debug for Equal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -233,8 +233,11 @@ impl Tree {
     ///   [`restart_child`](Self::restart_child).
     /// - Children that `supervisor` does not list are unchanged, and are ordered last. After a
     ///   restart of the supervisor itself, only the children of `supervisor` exist.
-    /// - A [pool](crate::Pool) and [partitions](crate::PartitionSupervisor) keep their size, which
-    ///   only a resize changes. Later resizes keep the new settings and use the new factory.
+    /// - A [pool](crate::Pool) and [partitions](crate::PartitionSupervisor) keep their configured
+    ///   or resized size, and later resizes keep the new settings and use the new factory.
+    /// - If `supervisor` has another size than the code specified before, that size applies like
+    ///   any list of children. Existing handles follow it only at the next resize, so prefer
+    ///   [`Workers::resize`](crate::Workers::resize).
     ///
     /// The ID of `supervisor` is ignored. For a dynamic supervisor, the list of children applies
     /// from its own next restart. Siblings that wait for the backoff of a group start at once if the
@@ -247,10 +250,17 @@ impl Tree {
     /// cannot be built. [`ShuttingDown`](AdminError::ShuttingDown) once the supervisor has begun to
     /// stop, even while it only drains. Nothing is changed in any of these cases.
     pub async fn change(&self, supervisor: Supervisor) -> Result<Changed, CallError> {
+        // A new size must not bring back the workers that a resize is draining.
+        let keeps_size = self.cell.core.locked().size_to_keep(&supervisor).is_some();
+        let _turn = if supervisor.equal.is_some() && !keeps_size {
+            Some(self.cell.resize_turn.lock().await)
+        } else {
+            None
+        };
+
         self.change_to(|| {
             let mut supervisor = supervisor;
-            // Only a resize changes the size, because the handles of a pool have to follow it.
-            let size = self.cell.core.locked().pool_size();
+            let size = self.cell.core.locked().size_to_keep(&supervisor);
             if let Some(size) = size {
                 supervisor.set_size(size);
             }

@@ -184,10 +184,12 @@ impl Core {
         children.filter_map(Child::number).count()
     }
 
-    /// Returns the number of workers or partitions, if the supervisor has any.
-    pub(crate) fn pool_size(&self) -> Option<usize> {
-        self.factory.as_ref()?;
-        Some(self.member_count()).filter(|size| *size > 0)
+    /// Returns the current size of a pool, if `changed` has the same size in the code as before.
+    pub(crate) fn size_to_keep(&self, changed: &Supervisor) -> Option<usize> {
+        let before = self.factory.as_ref()?.size_in_code;
+        let is_same = changed.equal.as_ref()?.size_in_code == before;
+        let size = is_same.then(|| self.member_count());
+        size.filter(|size| *size > 0)
     }
 
     /// Returns the current specification of a pool. It omits the workers that were removed, so that
