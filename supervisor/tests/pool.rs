@@ -610,3 +610,19 @@ async fn resize_aligns_the_handles_from_before_and_after_a_new_size() {
         }
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn other_children_of_a_pool_keep_their_place() {
+    let log = Log::default();
+    let pool = pool(&log, 2).with(|pool| pool.child(puppet("first", &log)));
+    let specification = pool.child().child(puppet("last", &log));
+    let app = Supervisor::one_for_one("app").child(specification.clone());
+    let tree = app.start(&system()).await.unwrap();
+    let supervisor = tree.supervisor("pool").unwrap();
+    pool.find::<Order>(&tree).unwrap().resize(3).await.unwrap();
+    supervisor.change(specification).await.unwrap();
+
+    let children = supervisor.which_children().await.unwrap();
+    let ids: Vec<_> = children.iter().map(|child| &*child.id).collect();
+    assert_eq!(ids, ["first", "0", "1", "2", "last"]);
+}

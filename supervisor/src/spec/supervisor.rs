@@ -209,18 +209,22 @@ impl Supervisor {
     }
 
     /// Sets the number of identical children, if the supervisor has their factory. Those that stay
-    /// keep their specifications, and so do the other children.
+    /// keep their specifications, and the other children stay before or after them.
     pub(crate) fn set_size(&mut self, size: usize) {
         let Some(Equal { make, .. }) = &self.equal else {
             return;
         };
         let children = &mut self.children;
-        children.retain(|child| child.number().is_none_or(|number| number < size));
+        let is_other = |child: &Child| child.number().is_none();
+        let first = children.iter().take_while(|child| is_other(child)).count();
+        let mut members: Vec<_> = children.extract_if(.., |child| !is_other(child)).collect();
+        members.retain(|child| child.number() < Some(size));
 
-        let present: HashSet<_> = children.iter().filter_map(Child::number).collect();
+        let present: HashSet<_> = members.iter().filter_map(Child::number).collect();
         let missing = (0..size).filter(|number| !present.contains(number));
-        children.extend(missing.map(&**make));
-        children.sort_by_key(Child::number);
+        members.extend(missing.map(&**make));
+        members.sort_by_key(Child::number);
+        children.splice(first..first, members);
     }
 
     /// Returns the number of identical children.
