@@ -8,7 +8,7 @@ use crate::common::{Log, Order, failing, puppet, settle, system};
 use tokio::time::{Instant, sleep};
 use treewarden_runtime::{Actor, Context, Failure, Reply, RouteError, Routing, System};
 use treewarden_supervisor::{
-    Autoscale, Backoff, Child, Pool, Supervisor, Tree, Workers,
+    AdminError, Autoscale, Backoff, Child, Pool, Supervisor, Tree, Workers,
 };
 
 const IDS: [&str; 8] = ["0", "1", "2", "3", "4", "5", "6", "7"];
@@ -625,4 +625,15 @@ async fn other_children_of_a_pool_keep_their_place() {
     let children = supervisor.which_children().await.unwrap();
     let ids: Vec<_> = children.iter().map(|child| &*child.id).collect();
     assert_eq!(ids, ["first", "0", "1", "2", "last"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn refused_resize_of_a_dynamic_pool_leaves_its_workers_alone() {
+    let log = Log::default();
+    let pool = pool(&log, 3).with(|_| Supervisor::dynamic("pool"));
+    let (_tree, workers) = start(&system(), &pool).await;
+    log.take();
+    let refused = workers.resize(1).await;
+    assert!(matches!(refused, Err(AdminError::Dynamic)), "{refused:?}");
+    assert_eq!((workers.count(), &*log.take()), (3, ""));
 }

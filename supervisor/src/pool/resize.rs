@@ -136,6 +136,11 @@ impl Resizer {
     }
 
     async fn resize<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
+        // A dynamic supervisor would restart the drained workers, and cannot start a child by ID.
+        if self.tree.cell.is_dynamic() {
+            return Err(AdminError::Dynamic);
+        }
+
         let specified = self.tree.cell.core.locked().member_count();
         let counts = self.handles::<T>().into_iter().map(|handle| handle.count());
         let before = counts.fold(specified, usize::max);
