@@ -11,7 +11,7 @@ use std::{
 
 use tokio::sync::oneshot;
 use treewarden_base::env::HashMap;
-use treewarden_runtime::{ActorId, ActorRef, Monitor};
+use treewarden_runtime::{ActorRef, Monitor};
 
 use super::{
     Answering,
@@ -43,9 +43,15 @@ struct Named {
 /// Resolves when a name is removed, or is exposed again.
 pub(crate) type Removal = oneshot::Receiver<Infallible>;
 
+impl Named {
+    /// Compares the references, because the IDs of different systems can be equal.
+    fn belongs_to<M: 'static>(&self, actor: &ActorRef<M>) -> bool {
+        self.target.actor().downcast_ref() == Some(actor)
+    }
+}
+
 /// A type-erased exposed actor.
 pub(crate) trait Exposed: Send + Sync {
-    fn id(&self) -> ActorId;
     fn is_gone(&self) -> bool;
     /// Returns the name and version of the message type.
     fn message(&self) -> (&'static str, u32);
@@ -60,10 +66,6 @@ pub(crate) trait Exposed: Send + Sync {
 struct Target<W, M>(ActorRef<M>, PhantomData<fn(W)>);
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
-    fn id(&self) -> ActorId {
-        self.0.id()
-    }
-
     fn is_gone(&self) -> bool {
         self.0.is_gone()
     }
@@ -97,11 +99,10 @@ impl Exposures {
             return Err(ExposeError::NameLength { bytes: name.len() });
         }
 
-        let target = Arc::new(Target::<W, M>(target.clone(), PhantomData));
         let mut names = self.actors.locked();
         let also = match names.get_mut(name) {
             // The same actor may be exposed again, and then keeps its additional message types.
-            Some(named) if named.target.id() == target.id() => std::mem::take(&mut named.also),
+            Some(named) if named.belongs_to(target) => std::mem::take(&mut named.also),
             Some(named) if !named.target.is_gone() => {
                 return Err(ExposeError::NameTaken { name: name.into() });
             }
@@ -110,7 +111,7 @@ impl Exposures {
 
         let (in_force, removal) = oneshot::channel();
         let named = Named {
-            target,
+            target: Arc::new(Target::<W, M>(target.clone(), PhantomData)),
             also,
             _in_force: in_force,
         };
@@ -126,10 +127,7 @@ impl Exposures {
     ) -> Result<(), ExposeError> {
         let also: Arc<dyn Exposed> = Arc::new(Target::<W, M>(target.clone(), PhantomData));
         let mut names = self.actors.locked();
-        let Some(named) = names
-            .get_mut(name)
-            .filter(|named| named.target.id() == target.id())
-        else {
+        let Some(named) = names.get_mut(name).filter(|named| named.belongs_to(target)) else {
             return Err(ExposeError::NotExposed { name: name.into() });
         };
         named.also.retain(|other| other.message() != also.message());
@@ -137,13 +135,20 @@ impl Exposures {
         Ok(())
     }
 
-    /// Removes a name. If `id` is given, the name is removed only if it belongs to that actor.
-    pub(crate) fn remove(&self, name: &str, id: Option<ActorId>) -> bool {
+    /// Removes a name, and returns whether it was exposed.
+    pub(crate) fn remove(&self, name: &str) -> bool {
+        self.actors.locked().remove(name).is_some()
+    }
+
+    /// Removes a name if it still belongs to `target`.
+    pub(crate) fn remove_of<M: 'static>(&self, name: &str, target: &ActorRef<M>) {
         let mut names = self.actors.locked();
-        let is_meant = names
+        if names
             .get(name)
-            .is_some_and(|named| id.is_none_or(|id| named.target.id() == id));
-        is_meant && names.remove(name).is_some()
+            .is_some_and(|named| named.belongs_to(target))
+        {
+            names.remove(name);
+        }
     }
 
     /// The actor with this name, unless it is gone.

@@ -66,7 +66,7 @@ impl Links {
     /// Removes a name, and returns whether it was exposed. Open channels to the actor stay open
     /// until their senders close them, or another actor is exposed under the name.
     pub fn withdraw(&self, name: &str) -> bool {
-        self.shared.exposures.remove(name, None)
+        self.shared.exposures.remove(name)
     }
 
     /// Exposes endpoints under all names of the form `PREFIX/SEGMENT` that no actor has.
@@ -125,7 +125,7 @@ impl Shared {
                 _ = stopped(&mut stop) => {}
             }
             if let Some(links) = links.upgrade() {
-                links.exposures.remove(&name, Some(target.id()));
+                links.exposures.remove_of(&name, &target);
             }
         });
     }

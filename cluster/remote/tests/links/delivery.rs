@@ -477,6 +477,21 @@ async fn a_name_belongs_to_one_actor_until_it_is_gone() {
 }
 
 #[tokio::test]
+async fn actor_of_another_system_with_the_same_id_does_not_take_a_name() {
+    let (_a, b, _) = pair().await;
+    let (one, two) = (System::new("one"), System::new("two"));
+    let first = one.spawn(Recorder::default());
+    let second = two.spawn(Recorder::default());
+    assert_eq!(first.id(), second.id());
+
+    b.links.expose("p", &first).unwrap();
+    assert_eq!(
+        b.links.expose("p", &second),
+        Err(ExposeError::NameTaken { name: "p".into() })
+    );
+}
+
+#[tokio::test]
 async fn existing_reference_follows_a_name_to_a_new_actor() {
     let (a, b, _) = pair().await;
     let first = b.expose("s", Recorder::default());
