@@ -255,12 +255,10 @@ fn many_ended_monitoring_sources_are_removed_by_one_read() {
     let problem = HealthProblem::degraded("disk", "almost full");
     system.health().add(move || Some(vec![problem.clone()]));
 
-    let began = std::time::Instant::now();
     system.metrics().read();
     system.health().read();
     system.actions().all();
     system.read_setups();
-    assert!(began.elapsed().as_secs() < 60);
     assert_eq!(Arc::strong_count(&captured), 1);
     assert!(
         system

@@ -191,24 +191,6 @@ impl<M: Send + 'static> ActorRef<M> {
         Ask::new(self, question)
     }
 
-    /// Like [`try_tell`](Self::try_tell), for a link that delivers the request of a remote ask. If
-    /// the message is discarded, that ask learns that no handler has seen it.
-    #[doc(hidden)]
-    #[inline]
-    pub fn try_tell_request(
-        &self,
-        message: M,
-        context: Option<MessageContext>,
-    ) -> Result<(), TellError<M>> {
-        self.try_send(Envelope::request(message, context))
-    }
-
-    /// Like [`try_tell_request`](Self::try_tell_request), but waits for capacity.
-    #[doc(hidden)]
-    pub fn tell_request(&self, message: M, context: Option<MessageContext>) -> Tell<'_, M> {
-        Tell::new(&self.cell, Envelope::request(message, context))
-    }
-
     #[inline(always)]
     pub(super) fn try_send(&self, envelope: Envelope<M>) -> Result<(), TellError<M>> {
         match self.cell.push(envelope) {

@@ -166,7 +166,8 @@ impl ByClass {
 ///
 /// Called by the sender's thread, with no lock held, once for each send that found the mailbox
 /// full. If capacity has become free when the policy returns, the message is queued regardless of
-/// its decision. A panic propagates to the sender, whose message is lost with it.
+/// its decision. A panic propagates to the sender, whose message is lost with it. A link offers
+/// the message of another node again when it starts to wait, so the policy can see that one twice.
 pub trait OverflowPolicy: Send + Sync + 'static {
     /// Decides about one message that found the mailbox full.
     fn on_full(&self, load: &MailboxLoad) -> OnFull;
