@@ -105,9 +105,10 @@ async fn only_a_message_with_a_reply_arrives_as_a_request() {
 
         let batch = [false, true, false, false, true, true, false];
         for has_reply in batch {
-            let message = match has_reply {
-                true => Msg::Forget(Reply::from_fn(drop)),
-                false => Msg::Note(0),
+            let message = if has_reply {
+                Msg::Forget(Reply::from_fn(drop))
+            } else {
+                Msg::Note(0)
             };
             remote.try_tell(message).unwrap();
         }
