@@ -25,6 +25,8 @@ enum Order {
     BlockAndPanic,
     /// Awaits for less than the budget, then blocks its thread until the test releases it.
     AwaitAndBlock,
+    /// Blocks its thread until the test releases it, then yields once and replies.
+    BlockAndYield(Reply<()>),
     Incarnation(Reply<(u64, u64)>),
 }
 
@@ -73,6 +75,11 @@ impl Actor for Worker {
                 tokio::time::sleep(BUDGET / 2).await;
                 wait();
             }
+            Order::BlockAndYield(reply) => {
+                wait();
+                tokio::task::yield_now().await;
+                reply.send(());
+            }
             Order::Incarnation(reply) => reply.send((cx.incarnation(), self.handled)),
         }
         Ok(())
@@ -81,7 +88,10 @@ impl Actor for Worker {
     fn label(order: &Order) -> &'static str {
         match order {
             Order::Await(_) => "await",
-            Order::Block(_) | Order::BlockAndPanic | Order::AwaitAndBlock => "block",
+            Order::Block(_)
+            | Order::BlockAndPanic
+            | Order::AwaitAndBlock
+            | Order::BlockAndYield(_) => "block",
             Order::Incarnation(_) => "incarnation",
         }
     }
@@ -413,5 +423,28 @@ async fn handler_that_blocks_after_an_await_is_reported_as_blocking() {
         // The budget usually ends before the block alone has lasted that long.
         while scene.overrun().await.whereabouts != OverrunLocation::Blocking {}
         scene.gate.send(()).expect("it waits");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn handler_that_blocked_is_cancelled_at_a_short_await() {
+    for (budget, measure) in [
+        (HandlerBudget::cancel(BUDGET), Measure::Reported),
+        (HandlerBudget::give_up(BUDGET), Measure::NotGivenUp),
+    ] {
+        let system = System::builder("test").hung_max(1).build();
+        let mut hung = scene(&system, HandlerBudget::give_up(BUDGET)).await;
+        hung.worker.tell(Order::BlockAndPanic).await.unwrap();
+        assert_eq!(hung.overrun().await.measure, Measure::GivenUp);
+
+        let mut scene = scene(&system, budget).await;
+        let worker = scene.worker.clone();
+        let answer = tokio::spawn(async move { worker.ask(Order::BlockAndYield).await });
+        assert_eq!(scene.overrun().await.measure, measure);
+        scene.gate.send(()).expect("it waits");
+
+        let answer = soon(answer).await.expect("no panic");
+        assert_eq!(answer, Err(AskError::CrashedWhileHandling));
+        assert_eq!(scene.exit().await.0.kind(), "failed");
     }
 }

@@ -267,15 +267,22 @@ impl Watchdog {
                 Some((OverrunLocation::Awaiting, Measure::Cancelled))
             }
 
-            // A blocked thread cannot be cancelled. It can only be reported or abandoned.
+            // A blocked thread cannot be cancelled. It can only be reported or abandoned. The
+            // cancellation is requested now, because the next await may end between two checks.
             (OnOverrun::Cancel, true, Some(_)) => None,
-            (OnOverrun::Cancel, true, None) => Some((OverrunLocation::Blocking, Measure::Reported)),
+            (OnOverrun::Cancel, true, None) => {
+                tracked.entry.cancel(view);
+                Some((OverrunLocation::Blocking, Measure::Reported))
+            }
             // `give_up` fails at the limit of hung threads, or if no thread can be started. Each
             // check tries it again, but the failure is reported only once.
             (OnOverrun::GiveUp, true, last_report) => {
                 if self.give_up(&tracked.entry, address, view, overrun) {
-                    Some((OverrunLocation::Blocking, Measure::GivenUp))
-                } else if tracked.entry.look() != Some(view) {
+                    return Some((OverrunLocation::Blocking, Measure::GivenUp));
+                }
+
+                tracked.entry.cancel(view);
+                if tracked.entry.look() != Some(view) {
                     // If the poll has just ended, there is nothing to report.
                     None
                 } else {
