@@ -15,7 +15,8 @@ pub enum Algorithm {
         /// A success that took longer than this counts as overloaded.
         overloaded_after: Option<Duration>,
     },
-    /// Scales the limit by the ratio of the unloaded latency to the current latency.
+    /// Scales the limit by the ratio of the unloaded latency to the current latency. Timeouts that
+    /// outlast a window reduce that ratio by their share of the finished calls.
     Gradient {
         /// The acceptable multiple of the unloaded latency, from 1 to 10.
         tolerance: f64,
@@ -52,6 +53,9 @@ pub(super) struct Sample {
     pub(super) completed: u32,
     pub(super) latency_sum: Duration,
     pub(super) overloaded: u32,
+    /// Calls that began before the window and ended in it. They are not part of `completed`.
+    pub(super) late: u32,
+    pub(super) late_overloaded: u32,
     pub(super) in_flight_max: u32,
     /// Whether the limiter refused a call during the window.
     pub(super) has_refused: bool,
@@ -60,6 +64,11 @@ pub(super) struct Sample {
 impl Sample {
     fn latency_mean_s(self) -> f64 {
         self.latency_sum.as_secs_f64() / f64::from(self.completed.max(1))
+    }
+
+    fn late_overloaded_share(self) -> f64 {
+        let finished = f64::from(self.completed) + f64::from(self.late);
+        f64::from(self.late_overloaded) / finished.max(1.0)
     }
 
     fn is_mostly_overloaded(self) -> bool {
@@ -185,6 +194,9 @@ fn gradient(limit: f64, tolerance: f64, sample: Sample, unqueued_s: Option<f64>)
         Some(unqueued_s) if now_s > 0.0 => tolerance * unqueued_s / now_s,
         _ => 1.0,
     };
+    // A timeout outlasts its window, so the latency does not show it. Only the share counts: a few
+    // long timeouts would dominate the mean latency of a healthy service.
+    let ratio = ratio * (1.0 - sample.late_overloaded_share());
     // Overload that ends calls early must not look like good latency.
     let ratio = if sample.is_mostly_overloaded() {
         0.5

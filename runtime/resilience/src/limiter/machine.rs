@@ -43,8 +43,8 @@ struct Learning {
     limit: f64,
     baseline: Baseline,
     sample: Sample,
-    /// Calls that started earlier ran under another limit and are ignored, except for the overloads
-    /// that AIMD has not reacted to. `None` until the first call.
+    /// Calls that started earlier ran under another limit and count only as late calls, except for
+    /// the overloads that AIMD has not reacted to. `None` until the first call.
     window_began: Option<Instant>,
     /// The end of the last window that had an overloaded call.
     overloaded_at: Option<Instant>,
@@ -223,6 +223,8 @@ impl Limiter {
             && matches!(config.algorithm, Algorithm::Aimd { .. })
             && learning.overloaded_at.is_none_or(|at| call.began >= at);
         if call.began < window_began && !is_new_overload {
+            learning.sample.late += 1;
+            learning.sample.late_overloaded += u32::from(overloaded);
             return;
         }
 

@@ -517,3 +517,56 @@ fn limit_recovers_while_all_calls_have_a_smaller_share() {
         }
     }
 }
+
+/// Offers two calls per millisecond for 25 s to the default limiter. A call takes `latency`, unless
+/// `times_out` holds for its number and the number of calls in service: then it fails after 1 s.
+/// Returns the shares of the calls that timed out and that were refused in the last 15 s.
+fn with_timeouts(latency: Duration, times_out: fn(u32, usize) -> bool) -> Shares {
+    let limiter = LimiterConfig::default().build().unwrap();
+    let mut now = Instant::now();
+    let mut served: VecDeque<(Instant, InFlight)> = VecDeque::new();
+    let mut lost: VecDeque<(Instant, InFlight)> = VecDeque::new();
+    let mut shares = Shares::default();
+    for number in 0..50_000 {
+        now += Duration::from_micros(500);
+        while served.front().is_some_and(|(end, _)| *end <= now) {
+            served.pop_front().unwrap().1.success(now);
+        }
+        while lost.front().is_some_and(|(end, _)| *end <= now) {
+            lost.pop_front().unwrap().1.overloaded(now);
+        }
+
+        let share = if number < 20_000 { 0.0 } else { 1.0 / 30_000.0 };
+        match limiter.try_acquire(now) {
+            Ok(call) if times_out(number, served.len()) => {
+                shares.timed_out += share;
+                lost.push_back((now + secs(1), call));
+            }
+            Ok(call) => served.push_back((now + latency, call)),
+            Err(_) => shares.refused += share,
+        }
+    }
+    shares
+}
+
+#[derive(Debug, Default)]
+struct Shares {
+    timed_out: f64,
+    refused: f64,
+}
+
+#[test]
+fn gradient_limits_timeouts_that_outlast_a_window() {
+    // The service can take a quarter of the calls.
+    let shares = with_timeouts(ms(10), |_, in_service| in_service >= 5);
+    assert!(shares.timed_out < 0.15, "{shares:?}");
+    assert!(shares.timed_out + shares.refused < 0.8, "{shares:?}");
+}
+
+#[test]
+fn gradient_tolerates_rare_timeouts() {
+    for latency in [ms(10), ms(150)] {
+        let shares = with_timeouts(latency, |number, _| number % 100 == 99);
+        assert!(shares.refused < 0.01, "{latency:?}: {shares:?}");
+    }
+}
