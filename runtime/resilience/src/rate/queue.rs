@@ -26,7 +26,10 @@ pub(super) struct WaitQueue {
     settled_ns: u64,
     /// The full time of the last turn in the queue.
     end_ns: u64,
-    /// The sum of the weights of all turns in the queue.
+    /// The full times of the leading turns that are due or fixed, as far as `early` has seen them.
+    /// Searches skip these turns, of which there can be many.
+    known_ns: VecDeque<u64>,
+    /// The sum of the weights of the turns behind the known ones.
     weights_ns: u64,
     /// The first turn is always a waiting one.
     turns: VecDeque<Turn>,
@@ -74,6 +77,7 @@ impl WaitQueue {
             burst_ns,
             settled_ns: 0,
             end_ns: 0,
+            known_ns: VecDeque::new(),
             weights_ns: 0,
             turns: VecDeque::new(),
             next_ticket: 0,
@@ -142,9 +146,15 @@ impl WaitQueue {
         now_ns: u64,
         waker: &mut Option<Waker>,
     ) -> Progress {
-        // Each turn's time follows from the one before it, so the search starts at the front.
-        let mut full_ns = self.settled_ns;
-        for turn in &mut self.turns {
+        // A caller that polls is normally in the queue and not yet served.
+        let Some(position) = self.position(ticket) else {
+            return Progress::Served;
+        };
+
+        // Each turn's time follows from the one before it. Serving a turn changes no full time.
+        let known = self.known_ns.len().min(position);
+        let mut full_ns = self.full_behind_known(known);
+        for turn in self.turns.range_mut(known..) {
             let before_ns = full_ns;
             full_ns = turn.full_behind(before_ns);
             let due_ns = full_ns.saturating_sub(self.burst_ns);
@@ -180,10 +190,7 @@ impl WaitQueue {
             }
         }
 
-        let position = self.position(ticket);
-        let timer = position.and_then(|position| self.turns[position].timer.as_mut());
-        // A caller that polls is normally in the queue and not yet served.
-        let Some(timer) = timer else {
+        let Some(timer) = &mut self.turns[position].timer else {
             return Progress::Served;
         };
         std::mem::swap(&mut timer.waker, waker);
@@ -202,6 +209,7 @@ impl WaitQueue {
         // Unless the front of the queue is behind the clock, no permits have been lost.
         let is_behind = self.full_behind(position.min(1), now_ns) < now_ns;
         let lost_until_ns = is_behind.then(|| self.full_behind(position + 1, now_ns));
+        self.forget_from(position);
         let Some(left) = self.turns.remove(position) else {
             return 0;
         };
@@ -231,6 +239,21 @@ impl WaitQueue {
         end_ns.saturating_sub(self.end_ns.max(taken_ns).max(now_ns))
     }
 
+    /// Forgets the full times from `position` on, because they are about to change.
+    fn forget_from(&mut self, position: usize) {
+        let known = self.known_ns.len();
+        for turn in self.turns.range(position.min(known)..known) {
+            self.weights_ns += turn.weight_ns;
+        }
+        self.known_ns.truncate(position);
+    }
+
+    /// Returns the full time after the first `turns` turns, which must be known.
+    fn full_behind_known(&self, turns: usize) -> u64 {
+        let last = turns.checked_sub(1);
+        last.map_or(self.settled_ns, |last| self.known_ns[last])
+    }
+
     /// Makes the permits of the turn at `position` count as taken no earlier than `apart_ns`.
     fn keep_apart(&mut self, position: usize, apart_ns: u64) {
         let turn = &mut self.turns[position];
@@ -242,8 +265,9 @@ impl WaitQueue {
 
     /// Returns the full time after the first `turns` turns, or `limit_ns` if that is earlier.
     fn full_behind(&self, turns: usize, limit_ns: u64) -> u64 {
-        let mut full_ns = self.settled_ns;
-        for turn in self.turns.range(..turns) {
+        let known = self.known_ns.len().min(turns);
+        let mut full_ns = self.full_behind_known(known);
+        for turn in self.turns.range(known..turns) {
             if full_ns >= limit_ns {
                 break;
             }
@@ -254,9 +278,10 @@ impl WaitQueue {
 
     /// Returns the full time after all turns. Those behind the last gap only add their weights.
     fn full_behind_all(&self) -> u64 {
-        let mut full_ns = self.settled_ns;
+        let known = self.known_ns.len();
+        let mut full_ns = self.full_behind_known(known);
         let mut rest_ns = self.weights_ns;
-        let turns = self.turns.iter();
+        let turns = self.turns.range(known..);
         for turn in turns.take_while(|turn| Some(turn.ticket) <= self.last_apart) {
             full_ns = turn.full_behind(full_ns);
             rest_ns -= turn.weight_ns;
@@ -268,22 +293,25 @@ impl WaitQueue {
     /// change.
     pub(super) fn early(&mut self, now_ns: u64) -> Vec<Waker> {
         let mut early = Vec::new();
-        let mut full_ns = self.settled_ns;
-        for turn in &mut self.turns {
+        let known = self.known_ns.len();
+        let mut full_ns = self.full_behind_known(known);
+        for turn in self.turns.range_mut(known..) {
             full_ns = turn.full_behind(full_ns);
             let due_ns = full_ns.saturating_sub(self.burst_ns);
-            let Some(timer) = &mut turn.timer else {
-                continue;
-            };
-            let soonest_ns = due_ns.max(now_ns);
-            if soonest_ns < timer.at_ns {
-                timer.at_ns = soonest_ns;
-                // A caller without a waker is about to be polled anyway.
-                early.extend(timer.waker.take());
+            if let Some(timer) = &mut turn.timer {
+                let soonest_ns = due_ns.max(now_ns);
+                if soonest_ns < timer.at_ns {
+                    timer.at_ns = soonest_ns;
+                    // A caller without a waker is about to be polled anyway.
+                    early.extend(timer.waker.take());
+                }
+                if due_ns > now_ns {
+                    break;
+                }
             }
-            if due_ns > now_ns {
-                break;
-            }
+
+            self.known_ns.push_back(full_ns);
+            self.weights_ns -= turn.weight_ns;
         }
         early
     }
@@ -298,7 +326,9 @@ impl WaitQueue {
     fn settle(&mut self) {
         while let Some(first) = self.turns.front().filter(|turn| turn.timer.is_none()) {
             self.settled_ns = first.full_behind(self.settled_ns);
-            self.weights_ns -= first.weight_ns;
+            if self.known_ns.pop_front().is_none() {
+                self.weights_ns -= first.weight_ns;
+            }
             self.turns.pop_front();
         }
     }

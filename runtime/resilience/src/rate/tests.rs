@@ -595,3 +595,39 @@ fn long_queue_is_cancelled_quickly_while_a_waiter_is_due() {
         assert_eq!(rate.try_acquire(1, now), Ok(()));
     }
 }
+
+/// This takes minutes if each call searches the turns that were served before it.
+#[test]
+fn long_queue_is_served_behind_a_waiter_that_is_not_polled() {
+    let mut queue = queue::WaitQueue::new(10);
+    queue.enter(10, 20);
+    for due_ns in (2..200_000).map(|turn| turn * 10) {
+        let cancelled = queue.enter(10, due_ns + 10);
+        assert_eq!(queue.leave(cancelled, due_ns - 10, &mut None), 10);
+
+        let ticket = queue.enter(10, due_ns + 10);
+        assert_eq!(queue.poll(ticket, due_ns, &mut None), Progress::Served);
+        queue.early(due_ns);
+    }
+    assert_eq!(queue.waiting(), 1);
+}
+
+/// This takes minutes if each poll searches the waiters that are due.
+#[test]
+fn long_queue_is_served_when_all_waiters_are_due() {
+    for is_reversed in [false, true] {
+        let mut queue = queue::WaitQueue::new(10);
+        let turns = 2..200_000;
+        let mut tickets: Vec<_> = turns.map(|turn| queue.enter(10, turn * 10)).collect();
+        if is_reversed {
+            tickets.reverse();
+        }
+
+        let now_ns = 2_000_000;
+        for ticket in tickets {
+            assert_eq!(queue.poll(ticket, now_ns, &mut None), Progress::Served);
+            queue.early(now_ns);
+        }
+        assert_eq!(queue.waiting(), 0);
+    }
+}
