@@ -338,3 +338,29 @@ async fn pool_answers_while_its_only_available_worker_is_recycled() {
     assert_eq!(asks.join_all().await, [Ok(()); 100]);
     assert!(workers.all()[1].incarnation() > 2);
 }
+
+#[tokio::test(start_paused = true)]
+async fn recycled_runs_add_up_to_a_healthy_one() {
+    let backoff = Backoff::constant(SECOND).reset_after(120 * SECOND);
+    for backoff in [
+        backoff.max_consecutive(1),
+        backoff.give_up_after(30 * SECOND),
+    ] {
+        let worker = puppet("worker", &Log::default())
+            .backoff(backoff)
+            .recycle(Recycle::new().age(60 * SECOND));
+        let app = Supervisor::one_for_one("app").intensity(100, SECOND);
+        let tree = start(app.child(worker)).await;
+        let worker = actor(&tree, "worker");
+        for _ in 0..4 {
+            worker.tell(Order::Fail).await.expect("it runs");
+            assert!(timeout(200 * SECOND, tree.wait()).await.is_err());
+        }
+
+        // A failure starts the sum again, so frequent failures still reach the limit.
+        worker.tell(Order::Fail).await.expect("it runs");
+        sleep(100 * SECOND).await;
+        worker.tell(Order::Fail).await.expect("it runs");
+        assert!(timeout(SECOND, tree.wait()).await.is_ok());
+    }
+}

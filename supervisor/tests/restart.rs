@@ -515,3 +515,52 @@ async fn child_terminated_during_a_group_backoff_stays_stopped() {
         assert_eq!(log.take(), "-a -c +a +b +c");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn short_runs_ended_by_a_sibling_add_up_to_a_healthy_one() {
+    let log = Log::default();
+    let app = Supervisor::one_for_all("app")
+        .intensity(3, Duration::from_secs(5))
+        .child(puppet("a", &log))
+        .child(puppet("b", &log).backoff(impatient().max_consecutive(1)));
+    let tree = start(app).await;
+    for id in ["b", "a", "a", "a", "b"] {
+        actor(&tree, id).tell(Order::Fail).await.expect("it runs");
+        let end = tokio::time::timeout(Duration::from_secs(30), tree.wait()).await;
+        assert!(end.is_err(), "{end:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_for_a_busy_supervisor_is_no_healthy_run() {
+    use tokio::time::{sleep, timeout};
+    use treewarden_supervisor::TaskContext;
+
+    let brief = Child::task("brief", |cx: TaskContext| async move {
+        cx.ready();
+        sleep(Duration::from_millis(10)).await;
+        Err::<(), _>(Failure::msg("it fails at once"))
+    });
+    let backoff = Backoff::constant(Duration::from_millis(100))
+        .reset_after(Duration::from_secs(2))
+        .max_consecutive(3);
+
+    // Each restart of this child keeps the supervisor busy for longer than `reset_after`.
+    let slow = Child::task("slow", |cx: TaskContext| async move {
+        if cx.incarnation() == 1 {
+            cx.ready();
+        } else {
+            sleep(Duration::from_secs(3)).await;
+        }
+        Err::<(), _>(Failure::msg("no database"))
+    });
+
+    let app = Supervisor::one_for_one("app").intensity(1000, Duration::from_secs(1));
+    let tree = start(app.child(brief.backoff(backoff)).child(slow)).await;
+    let end = timeout(Duration::from_secs(600), tree.wait()).await;
+    let Ok(ExitReason::Escalated(failure)) = end else {
+        panic!("it gives up");
+    };
+    let gave_up = failure.downcast_ref::<GaveUp>().expect("it says why");
+    assert_eq!(gave_up.limit, Limit::Consecutive);
+}

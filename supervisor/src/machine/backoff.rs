@@ -81,7 +81,8 @@ impl Backoff {
         self
     }
 
-    /// Sets how long a child must run to count as healthy.
+    /// Sets how long a child must run to count as healthy. Its runs since its last failure add up,
+    /// so recycling or a restart for a sibling's failure does not start this time again.
     #[must_use]
     pub fn reset_after(mut self, healthy: Duration) -> Self {
         self.reset_after = healthy;

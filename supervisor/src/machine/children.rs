@@ -116,6 +116,8 @@ struct Record<R> {
     in_a_row: u32,
     /// The time of the first of the consecutive failures.
     failing_since: Option<Duration>,
+    /// The total length of the runs that have ended since the latest failure.
+    ran_for: Duration,
     /// The latest generation for whose failure the child's group was stopped.
     stopped_group: u64,
 }
@@ -196,6 +198,7 @@ impl<H, R> Child<H, R> {
                 failures: Vec::new(),
                 in_a_row: 0,
                 failing_since: None,
+                ran_for: Duration::ZERO,
                 stopped_group: 0,
             })
         })
@@ -206,6 +209,27 @@ impl<H, R> Child<H, R> {
         let record = self.record();
         record.failing_since.get_or_insert(at);
         record.in_a_row = record.in_a_row.saturating_add(1);
+        record.ran_for = Duration::ZERO;
+    }
+
+    /// Adds the run that ends now to those since the latest failure. Resets the count of
+    /// consecutive failures if they have lasted for `healthy` in total.
+    pub(super) fn add_run(&mut self, now: Duration, healthy: Duration) {
+        let Some(record) = &mut self.record else {
+            return;
+        };
+        let run = now.saturating_sub(self.started_at);
+        record.ran_for = record.ran_for.saturating_add(run);
+        if record.ran_for >= healthy {
+            self.forget_failures();
+        }
+    }
+
+    /// Discards the runs that have ended, so that they do not add up with later ones.
+    pub(super) fn forget_runs(&mut self) {
+        if let Some(record) = &mut self.record {
+            record.ran_for = Duration::ZERO;
+        }
     }
 
     /// Records that the child's group stops for the latest failure. Returns whether that is new.

@@ -297,7 +297,6 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Starts the next incarnation of a child that exited for renewal.
     pub(super) fn start_renewed(&mut self, key: ChildKey, now: Duration) {
-        self.forget_failures_if_healthy(key, now);
         self.await_restart(key, Status::Restarting);
         self.activity = Activity::RestartOne { child: key };
         self.start(key, now);

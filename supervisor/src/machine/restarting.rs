@@ -53,7 +53,9 @@ impl<H, R: Reason> Machine<H, R> {
         );
 
         if decision == RestartDecision::Restart {
-            self.note_failure_after_running(key, now);
+            if let Some(child) = self.visit(key) {
+                child.count_failure(now);
+            }
             self.await_restart(key, Status::Restarting);
             self.discard_queue_if(key, |spec| spec.queue_on_own_restart);
             return self.restart_when_possible(key, now);
@@ -156,27 +158,19 @@ impl<H, R: Reason> Machine<H, R> {
         self.begin_shutdown(ExitCause::Escalated { id, limit, reason }, now);
     }
 
-    fn note_failure_after_running(&mut self, key: ChildKey, now: Duration) {
-        self.forget_failures_if_healthy(key, now);
-        if let Some(child) = self.visit(key) {
-            child.count_failure(now);
-        }
-    }
-
-    /// Resets the consecutive failures if the run that ends now, for any reason, lasted long enough
-    /// to count as healthy.
-    pub(super) fn forget_failures_if_healthy(&mut self, key: ChildKey, now: Duration) {
+    /// Notes that the run of a child ends now, for any reason. Resets the consecutive failures if
+    /// the child has run long enough since the last one to count as healthy.
+    pub(super) fn note_end_of_run(&mut self, key: ChildKey, now: Duration) {
         let intensity_period = self.flags.intensity.period;
-        let Some(child) = self.visit(key) else { return };
-        let ran_for = now.saturating_sub(child.started_at);
+        let Some(child) = self.children.get_mut(key) else {
+            return;
+        };
         let healthy = child
             .spec
             .backoff
             .as_ref()
             .map_or(intensity_period, |backoff| backoff.reset_after);
-        if ran_for >= healthy {
-            child.forget_failures();
-        }
+        child.add_run(now, healthy);
     }
 
     pub(super) fn discard_queue_if(

@@ -38,8 +38,8 @@ impl<H, R: Reason> Machine<H, R> {
         let is_killed_in_start = status == Status::Starting && child.is_start_overdue;
 
         // A long run resets the backoff, even though it ends with a stop.
-        if matches!(status, Status::Running | Status::Ended) {
-            self.forget_failures_if_healthy(key, now);
+        if status == Status::Running {
+            self.note_end_of_run(key, now);
         }
 
         match status {

@@ -578,8 +578,15 @@ impl<H, R: Reason> Machine<H, R> {
             Status::Starting => self.handle_start_failed(key, reason, now),
             Status::Running if is_stopped_intake => self.handle_stopped(key, reason, now),
             Status::Running => {
+                // The exit may wait in the inbox, and that time is no part of the run.
+                self.note_end_of_run(key, now);
+                let is_renewed = self.is_renewed(key, generation, reason.class());
                 self.children.set_status(key, Status::Ended);
                 if let Some(child) = self.children.get_mut(key) {
+                    // This also holds for a failure that a group restart takes as its stop.
+                    if !is_renewed {
+                        child.forget_runs();
+                    }
                     child.ended_with = Some(reason);
                 }
                 self.close_address_if_last(key);
