@@ -134,7 +134,7 @@ impl<T> Deref for Config<T> {
 impl<T: Serialize> Config<T> {
     /// Returns the effective configuration of the program and of `tree` as TOML, without starting
     /// anything. Each overridden value has a comment with its origin, and defaults are commented
-    /// out.
+    /// out. The settings for the future children of dynamic supervisors come last.
     ///
     /// Mark secrets with `#[serde(skip_serializing)]` to keep them out of the result.
     ///
@@ -152,7 +152,7 @@ impl<T: Serialize> Config<T> {
         let path = format!("/{}", tree.id).into();
         let made = tree::build(&tree, path, &System::new("settings"))?;
         made.core.locked().retire();
-        Ok(show::own(&self.own, &self.places) + &show::tree(&tuner.latest()))
+        Ok(show::own(&self.own, &self.places) + &show::tree(&tuner.latest(), &self.rules))
     }
 }
 

@@ -133,11 +133,22 @@ impl Pattern {
 
     /// Returns the pattern as a path, for comparison with existing paths.
     pub(super) fn text(&self) -> String {
-        let names = self.parts.iter().map(|part| match part {
-            Part::Any => "/*".to_owned(),
-            Part::Name(name) => format!("/{name}"),
-            Part::Variable(name) => format!("/{}", name.to_lowercase()),
-        });
+        self.text_below("")
+    }
+
+    /// Like `text`, for a pattern that [is below](Self::is_below) `path`. The names of a variable
+    /// are spelled as in `path`, as far as it goes.
+    pub(super) fn text_below(&self, path: &str) -> String {
+        let mut spellings = path.split('/').skip(1);
+        let names = self
+            .parts
+            .iter()
+            .map(|part| match (part, spellings.next()) {
+                (Part::Any, _) => "/*".to_owned(),
+                (Part::Name(name), _) => format!("/{name}"),
+                (Part::Variable(_), Some(name)) => format!("/{name}"),
+                (Part::Variable(name), None) => format!("/{}", name.to_lowercase()),
+            });
         names.collect()
     }
 }

@@ -1,13 +1,14 @@
 //! Prints all settings as TOML. Overridden values show their origin, and defaults are commented
 //! out. It does no I/O.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 
 use serde::Serialize;
 
 use super::{
     document::{Names, Places},
     place::Origin,
+    rules::Rule,
     tuner::{Node, Shown},
     typed,
 };
@@ -56,35 +57,65 @@ fn key(name: &str) -> String {
     }
 }
 
-/// Formats the settings of a tree, each supervisor before its children.
-pub(super) fn tree(nodes: &[Node]) -> String {
-    let mut text = String::new();
-    if let Some(root) = nodes.first() {
-        write(&root.path, nodes, &mut text);
-    }
-    text
+/// The nodes that have one path, and the first node of each path directly below it.
+#[derive(Default)]
+struct Branch<'n> {
+    own: Vec<&'n Node>,
+    children: Vec<&'n Node>,
 }
 
-/// Appends the section of the node at `path` to `text`, followed by those of its descendants.
-/// `nodes` has all nodes of the tree.
-fn write(path: &str, nodes: &[Node], text: &mut String) {
-    // A nested supervisor has two nodes: one as a supervisor and one as a child. Dynamic children
-    // may share a path, and a section can have each field only once.
-    let own = nodes.iter().filter(|node| node.path == path);
-    let mut settings: Vec<_> = own.flat_map(|node| node.settings.clone()).collect();
-    let mut fields = BTreeSet::new();
-    settings.retain(|shown| fields.insert(shown.field));
-    *text += &section(path, &settings);
+/// The settings that are shown under one path or pattern.
+struct Section {
+    path: String,
+    settings: Vec<Shown>,
+}
 
-    let is_below = |node: &&Node| is_directly_below(&node.path, path, nodes);
+/// Formats the settings of a tree, each supervisor before its children, and then the rules for
+/// future children.
+pub(super) fn tree(nodes: &[Node], rules: &[Rule]) -> String {
+    let mut sections = Vec::new();
+    if let Some(root) = nodes.first() {
+        add_branch(&root.path, &branches(nodes), &mut sections);
+    }
+    add_future_children(nodes, rules, &mut sections);
+    sections.iter().map(section).collect()
+}
 
-    // The direct children are collected with one node for each path.
-    let mut children: Vec<&Node> = Vec::new();
-    for node in nodes.iter().filter(is_below) {
-        if children.iter().all(|child| child.path != node.path) {
-            children.push(node);
+/// Groups the nodes by path.
+fn branches(nodes: &[Node]) -> HashMap<&str, Branch<'_>> {
+    let mut branches: HashMap<&str, Branch<'_>> = HashMap::new();
+    let mut firsts = Vec::new();
+    for node in nodes {
+        let own = &mut branches.entry(&node.path).or_default().own;
+        if own.is_empty() {
+            firsts.push(node);
+        }
+        own.push(node);
+    }
+
+    // An ID may contain slashes, so the parent is the longest prefix that is a node.
+    for node in firsts {
+        let mut prefixes = node
+            .path
+            .rmatch_indices('/')
+            .map(|(at, _)| &node.path[..at]);
+        if let Some(parent) = prefixes.find(|prefix| branches.contains_key(prefix)) {
+            branches.entry(parent).or_default().children.push(node);
         }
     }
+    branches
+}
+
+/// Appends the section of the node at `path`, followed by those of its descendants.
+fn add_branch(path: &str, branches: &HashMap<&str, Branch<'_>>, sections: &mut Vec<Section>) {
+    let Branch { own, children } = &branches[path];
+
+    // A nested supervisor has two nodes: one as a supervisor and one as a child. Dynamic children
+    // may share a path.
+    sections.push(Section {
+        path: path.to_owned(),
+        settings: own.iter().flat_map(|node| node.settings.clone()).collect(),
+    });
 
     // Identical workers with identical settings are shown as one pattern.
     let first = children.first().copied();
@@ -95,25 +126,56 @@ fn write(path: &str, nodes: &[Node], text: &mut String) {
         children.len() > 1 && children.iter().all(is_same)
     };
     if let Some(first) = first.filter(are_one) {
-        *text += &section(&format!("{path}/*"), &first.settings);
+        sections.push(Section {
+            path: format!("{path}/*"),
+            settings: first.settings.clone(),
+        });
         return;
     }
 
     for child in children {
-        write(&child.path, nodes, text);
+        add_branch(&child.path, branches, sections);
     }
 }
 
-/// Returns whether `above` is the nearest node above `path`. An ID may contain slashes.
-fn is_directly_below(path: &str, above: &str, nodes: &[Node]) -> bool {
-    let prefixes = path.rmatch_indices('/').map(|(at, _)| &path[..at]);
-    let mut prefixes = prefixes.take_while(|prefix| prefix.len() >= above.len());
-    let is_node = |prefix: &&str| *prefix == above || nodes.iter().any(|node| node.path == *prefix);
-    path.starts_with(above) && prefixes.find(is_node) == Some(above)
+/// Adds the rules that reach below a dynamic supervisor, whose future children have no nodes.
+fn add_future_children(nodes: &[Node], rules: &[Rule], sections: &mut Vec<Section>) {
+    let tree_end = sections.len();
+    for rule in rules {
+        let is_open = |node: &&Node| node.is_dynamic && rule.path.is_below(&node.path);
+        let Some(supervisor) = nodes.iter().find(is_open) else {
+            continue;
+        };
+        let path = rule.path.text_below(&supervisor.path);
+        let shown = Shown {
+            field: rule.field,
+            setting: Some(rule.setting),
+            none: "",
+            place: Some(rule.place.clone()),
+        };
+
+        // A path has one section, in which the first value of a field is shown. A rule overrides
+        // an earlier rule, but not the effective value of an existing child.
+        match sections.iter().position(|section| section.path == path) {
+            Some(at) if at < tree_end => sections[at].settings.push(shown),
+            Some(at) => {
+                let settings = &mut sections[at].settings;
+                settings.retain(|earlier| earlier.field != rule.field);
+                settings.push(shown);
+            }
+            None => sections.push(Section {
+                path,
+                settings: vec![shown],
+            }),
+        }
+    }
 }
 
-fn section(path: &str, settings: &[Shown]) -> String {
-    let lines = settings.iter().map(|shown| match shown.setting {
+fn section(Section { path, settings }: &Section) -> String {
+    // A section can have each field only once.
+    let mut fields = BTreeSet::new();
+    let settings = settings.iter().filter(|shown| fields.insert(shown.field));
+    let lines = settings.map(|shown| match shown.setting {
         Some(setting) => line(shown.field, &setting.text(), shown.place.as_ref()),
         None => format!("# {}: {}\n", shown.field, shown.none),
     });

@@ -598,3 +598,31 @@ async fn show_includes_children_with_a_slash_in_their_id() {
         assert_eq!(shown.matches(&header).count(), 1, "{shown}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn show_includes_the_rules_for_future_dynamic_children() {
+    let lobby = Child::future("lobby", std::future::pending::<()>);
+    let rooms = Supervisor::dynamic("chat-rooms").child(lobby);
+    let tree = Supervisor::one_for_one("shop").child(rooms);
+    let toml = r#"
+        [tree."/shop/chat-rooms/*"]
+        shutdown = "7s"
+        [tree."/shop/chat-rooms/lobby"]
+        shutdown = "8s"
+        [tree."/shop/chat-rooms/late"]
+        shutdown = "9s"
+        mailbox = 3
+    "#;
+    let variables = [("SHOP__TREE__SHOP__CHAT_ROOMS__LATE__MAILBOX", "5")];
+    let shown = read(toml, &variables).unwrap().show(&tree).unwrap();
+    let shown_again = read(&shown, &[]).unwrap().show(&tree).unwrap();
+
+    for text in [shown, shown_again] {
+        let table: toml::Table = toml::from_str(&text).unwrap();
+        let section = |id: &str| &table["tree"][format!("/shop/chat-rooms/{id}")];
+        assert_eq!(section("*")["shutdown"].as_str(), Some("7s"));
+        assert_eq!(section("lobby")["shutdown"].as_str(), Some("8s"));
+        assert_eq!(section("late")["shutdown"].as_str(), Some("9s"));
+        assert_eq!(section("late")["mailbox"].as_integer(), Some(5));
+    }
+}

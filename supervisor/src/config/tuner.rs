@@ -47,7 +47,7 @@ pub(super) struct Node {
     /// A description for error messages.
     kind: &'static str,
     pub(super) is_supervisor: bool,
-    is_dynamic: bool,
+    pub(super) is_dynamic: bool,
     /// Whether this is one of several identical children.
     pub(super) is_equal: bool,
     pub(super) settings: Vec<Shown>,
