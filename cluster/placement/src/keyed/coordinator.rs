@@ -1,11 +1,6 @@
 //! The driver of the [`Planner`]. Each node runs it, and the holder of a singleton sends the orders.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    future::pending,
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::BTreeMap, future::pending, sync::Arc, time::Duration};
 
 use tokio::{
     task::JoinSet,
@@ -36,8 +31,6 @@ const ORDER_TIMEOUT: Duration = Duration::from_secs(2);
 struct Term {
     orders: JoinSet<(NodeId, Result<Report, RemoteAskError>)>,
     changes: Changes,
-    /// The members whose last response was that they have no host.
-    without_host: BTreeSet<NodeId>,
 }
 
 pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<(), Failure> {
@@ -55,7 +48,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
     loop {
         events.skip_waiting();
         let now = started.elapsed();
-        planner.observe(now, &standings(&settings, term.as_ref()));
+        planner.observe(now, &standings(&settings));
         if let Some(term) = &mut term {
             for (there, order) in planner.plan(now) {
                 term.orders.spawn(send(settings.clone(), there, order));
@@ -75,12 +68,11 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
             command = election.next() => match command {
                 Some(SingletonCommand::Begin(_)) => {
                     tracing::info!(keyed = &*settings.name, "this node now assigns the keys");
-                    planner.observe(started.elapsed(), &standings(&settings, None));
+                    planner.observe(started.elapsed(), &standings(&settings));
                     planner.begin_term();
                     term = Some(Term {
                         orders: JoinSet::new(),
                         changes: node.groups().changes(),
-                        without_host: BTreeSet::new(),
                     });
                 }
                 Some(SingletonCommand::Stop) => {
@@ -89,7 +81,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
                 }
                 None => break,
             },
-            () = next_news(term.as_mut(), &mut planner, started) => {}
+            () = next_news(node, term.as_mut(), &mut planner, started) => {}
             Some(_) = events.next() => {}
             () = timeout => {}
         }
@@ -105,7 +97,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
 }
 
 /// Waits for a report, or for a host to withdraw the name of a bucket. Cancel safe.
-async fn next_news(term: Option<&mut Term>, planner: &mut Planner, started: Instant) {
+async fn next_news(node: &Node, term: Option<&mut Term>, planner: &mut Planner, started: Instant) {
     let Some(term) = term else {
         return pending().await;
     };
@@ -113,10 +105,9 @@ async fn next_news(term: Option<&mut Term>, planner: &mut Planner, started: Inst
         tokio::select! {
             biased;
             Some(Ok((there, report))) = term.orders.join_next() => {
-                if report == Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) {
-                    term.without_host.insert(there.clone());
-                } else if report.is_ok() {
-                    term.without_host.remove(&there);
+                let has_no_host = report == Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget));
+                if has_no_host && lacks_candidacies(node, &there) {
+                    return planner.reported_no_host(started.elapsed(), &there);
                 }
                 return planner.reported(started.elapsed(), &there, report.ok());
             }
@@ -128,6 +119,13 @@ async fn next_news(term: Option<&mut Term>, planner: &mut Planner, started: Inst
             else => pending().await,
         }
     }
+}
+
+/// Returns whether a member publishes no candidacies, so that only its responses tell whether it has
+/// a host.
+fn lacks_candidacies(node: &Node, there: &NodeId) -> bool {
+    let member = node.member(there.name.as_str());
+    member.is_some_and(|member| member.id == *there && Candidacy::all_of(&member.record).is_none())
 }
 
 async fn send(
@@ -144,25 +142,22 @@ async fn send(
     (there, report)
 }
 
-fn standings(settings: &Settings, term: Option<&Term>) -> BTreeMap<NodeId, Standing> {
+fn standings(settings: &Settings) -> BTreeMap<NodeId, Standing> {
     let node: &Node = &settings.node;
-    let of_member = |member: MemberInfo| (member.id.clone(), standing_of(&member, settings, term));
+    let of_member = |member: MemberInfo| (member.id.clone(), standing_of(&member, settings));
     let mut all: BTreeMap<_, _> = node.members().into_iter().map(of_member).collect();
     let mine = standing_by(&node.agent().metadata(), &settings.config);
     all.insert(node.id(), mine);
     all
 }
 
-fn standing_of(member: &MemberInfo, settings: &Settings, term: Option<&Term>) -> Standing {
+fn standing_of(member: &MemberInfo, settings: &Settings) -> Standing {
     let singleton = Candidacy::hash(&host_singleton(&settings.name, &member.id));
     let is_host = match Candidacy::all_of(&member.record) {
         // A host withdraws its candidacy only after its actors have stopped.
         Some(mut all) => all.any(|one| one.singleton == singleton),
         // The candidacies may not fit beside the metadata, so only the member itself can tell.
-        None => {
-            let has_links = member.record.metadata.stream_addr.is_some();
-            has_links && term.is_none_or(|term| !term.without_host.contains(&member.id))
-        }
+        None => member.record.metadata.stream_addr.is_some(),
     };
 
     match member.state {

@@ -177,6 +177,15 @@ impl Planner {
         host.report = Some(report);
     }
 
+    /// Records that a member has no host, and so no buckets. It is still asked, because it may start
+    /// one later.
+    pub(super) fn reported_no_host(&mut self, now: Duration, node: &NodeId) {
+        self.reported(now, node, Some(Report::default()));
+        if let Some(host) = self.hosts.get_mut(node) {
+            host.poll_at = Some(now + POLL_INTERVAL_IDLE);
+        }
+    }
+
     /// Assigns and moves buckets, and returns the orders to send. Call [`observe`](Self::observe)
     /// first, and [`reported`](Self::reported) for each order.
     pub(super) fn plan(&mut self, now: Duration) -> Vec<(NodeId, Order)> {

@@ -10,7 +10,7 @@ use treewarden_base::random::{Random, mix};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::NodeConfig;
 use treewarden_cluster::agent::{Agent, AgentHandle};
-use treewarden_cluster::membership::State;
+use treewarden_cluster::membership::{Config, State};
 use treewarden_cluster::node::Key;
 use treewarden_cluster::remote::LinkConfig;
 use treewarden_runtime::plumbing::YieldNow;
@@ -63,6 +63,7 @@ pub(super) struct Cluster {
     /// The settings of the nodes that start from now on.
     pub(super) links: LinkConfig,
     pub(super) members_min: Option<usize>,
+    pub(super) publishes_candidacies: bool,
     /// Whether the next node starts without seeds, and so founds the cluster.
     pub(super) founds: bool,
     network: Arc<Network>,
@@ -87,6 +88,7 @@ impl Cluster {
             }),
             links: LinkConfig::default(),
             members_min: None,
+            publishes_candidacies: true,
             founds: false,
             addresses: (0..machines).map(address).collect(),
             members: (0..machines).map(|_| None).collect(),
@@ -215,6 +217,12 @@ impl Cluster {
             .plaintext_links_on_loopback();
         if let Some(members) = self.members_min {
             config = config.members_min(members);
+        }
+        if !self.publishes_candidacies {
+            config = config.membership(Config {
+                wire_version_max: 1,
+                ..Config::default()
+            });
         }
 
         let seed = self.random.next_u64();

@@ -357,3 +357,27 @@ fn actor_of_a_key_cannot_take_the_name_of_another_node() {
     });
     assert!(matches!(registered, Err(GroupError::NameTaken { .. })));
 }
+
+#[test]
+fn node_without_candidacies_gets_keys_whenever_it_has_a_host() {
+    let mut game = Game::new(2);
+    game.cluster.founds = true;
+    game.start(0);
+    game.cluster.run_for(3 * SECOND);
+    game.cluster.publishes_candidacies = false;
+    game.cluster.start(1, Kind::Plain);
+
+    for _ in 0..2 {
+        game.cluster.run_for(5 * SECOND);
+        assert_eq!(game.locate_all(1, 100), [0; 100]);
+
+        game.add_rooms(1);
+        game.until_balanced(2);
+        assert!(game.locate_all(0, 100).contains(&1));
+
+        game.cluster.on(1, async |program| {
+            program.tree.terminate_child(ROOMS).await.unwrap();
+            program.tree.delete_child(ROOMS).await.unwrap();
+        });
+    }
+}
