@@ -48,6 +48,8 @@ pub struct SingletonElection {
     name: Arc<str>,
     /// The hash of the name, by which members publish their candidacy.
     hash: u32,
+    /// Whether no other member can be a candidate, whatever its record leaves open.
+    is_sole_candidate: bool,
     agent: AgentHandle,
     events: Events,
     /// Signals changes of this node's metadata, which includes its roles.
@@ -86,6 +88,7 @@ impl SingletonElection {
         let election = Self {
             name: node.list(name),
             hash: Candidacy::hash(name),
+            is_sole_candidate: false,
             events: node.agent.subscribe(),
             metadata: node.agent.metadata_changes(),
             contact: QuorumContact::new(node.agent.clone(), config.contact),
@@ -117,6 +120,13 @@ impl SingletonElection {
         let mut election = Self::new(node, name, options);
         election.active_trees = Some(node.active_trees.clone());
         election
+    }
+
+    /// Makes this node the only candidate, for a singleton that is named after it. The work still
+    /// needs contact with a majority. Call it before [`next`](Self::next).
+    #[doc(hidden)]
+    pub fn ignore_other_candidates(&mut self) {
+        self.is_sole_candidate = true;
     }
 
     /// Returns the name of the singleton.
@@ -394,6 +404,9 @@ impl SingletonElection {
     }
 
     fn participation(&self, member: &MemberInfo) -> Participation {
+        if self.is_sole_candidate {
+            return Participation::Absent;
+        }
         Participation::of(&member.record, self.hash)
     }
 

@@ -102,6 +102,7 @@ pub(super) async fn serve<M: RemoteMessage>(
         ..settings.config.clone()
     };
     let mut election = node.singleton_of_tree(&host_singleton(name, &node.id()), config.into());
+    election.ignore_other_candidates();
     cx.ready();
 
     tokio::select! {

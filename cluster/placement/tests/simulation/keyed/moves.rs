@@ -381,3 +381,19 @@ fn node_without_candidacies_gets_keys_whenever_it_has_a_host() {
         });
     }
 }
+
+#[test]
+fn keys_spread_and_fail_over_from_an_older_node_without_candidacies() {
+    let mut game = Game::new(3);
+    for machine in 0..3 {
+        game.cluster.publishes_candidacies = machine != 0;
+        game.start(machine);
+        game.cluster.run_for(SECOND);
+    }
+    game.until_balanced(3);
+    assert!(game.locate_all(1, 100).contains(&0));
+
+    game.cluster.kill(0);
+    game.cluster.run_for(30 * SECOND);
+    assert!(!game.locate_all(1, 100).contains(&0));
+}
