@@ -12,6 +12,7 @@ use std::{
 use tokio::time::{sleep, timeout};
 use treewarden_cluster::{
     ActorHandle, Node,
+    groups::{GroupError, TOPIC_BYTES_MAX},
     remote::RemoteMessage,
     singleton::{SingletonConfig, SingletonOptions, Term},
 };
@@ -105,7 +106,8 @@ pub struct Singleton<M> {
 type OwnActor<M> = Arc<OnceLock<WeakActorRef<M>>>;
 
 impl<M: RemoteMessage> Singleton<M> {
-    /// Declares the singleton `name`, which is also its cluster-wide name.
+    /// Declares the singleton `name`, which is also its cluster-wide name. The child fails to start
+    /// unless the name has 1 to 200 bytes.
     ///
     /// `factory` builds the actor when this node becomes the holder, and again at each restart.
     pub fn new<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
@@ -175,6 +177,15 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
         } = singleton;
 
         let supervisor = never_giving_up(&name);
+
+        // Only the holder registers the name, and its failure would not reach the enclosing tree.
+        let bytes = name.len();
+        if !(1..=TOPIC_BYTES_MAX).contains(&bytes) {
+            let refusal = Child::task("name", move |_| async move {
+                Err(Failure::from(GroupError::NameLength { bytes }))
+            });
+            return supervisor.child(refusal).into();
+        }
 
         // The tree exits only if the actor's first start in a term fails. The cause may be this node.
         let on_exit = OnExit::Resign;

@@ -387,3 +387,28 @@ fn local_call_by_name_follows_the_restart_of_its_holder() {
         assert!(now() - began < SECOND);
     });
 }
+
+#[test]
+fn singleton_starts_only_with_a_name_that_can_be_called() {
+    let mut cluster = Cluster::new(1, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    for (bytes, is_valid) in [(0, false), (1, true), (200, true), (201, false)] {
+        cluster.on(0, async move |program| {
+            let recorder = Recorder {
+                machine: 0,
+                delay: Duration::ZERO,
+                handled: Arc::default(),
+            };
+            let factory = move |_term| std::future::ready(Ok(recorder.clone()));
+            let singleton = Singleton::new(&"n".repeat(bytes), &program.node, factory);
+            let handle = singleton.handle();
+
+            let started = program.tree.start_child(singleton).await;
+            assert_eq!(started.is_ok(), is_valid, "{bytes} bytes");
+            match started {
+                Ok(_) => assert_eq!(ask(&handle, 0).await, 0),
+                Err(error) => assert!(format!("{error:?}").contains("1 to 200 bytes")),
+            }
+        });
+    }
+}
