@@ -150,3 +150,18 @@ async fn confirmation_includes_a_sender_that_waits_to_open_its_channel() {
     assert_eq!(soon(local.ask(Msg::Noted)).await, Ok(vec![1]));
     soon(waiting).await.unwrap();
 }
+
+#[tokio::test]
+async fn open_channel_to_a_leaving_node_accepts_no_tell() {
+    let (a, b, r) = pair().await;
+    soon(r.tell(Msg::Note(1))).await.unwrap();
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1]));
+
+    let leave = a.links.weak().upgrade().unwrap().expect_leave(&b.id);
+    let refused = r.tell(Msg::Note(2)).await;
+    assert!(matches!(refused, Err(RemoteTellError::NodeDown(_))));
+
+    drop(leave);
+    soon(r.tell(Msg::Note(3))).await.unwrap();
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1, 3]));
+}

@@ -388,7 +388,8 @@ impl State {
         let Some(number) = channel.number else {
             return false;
         };
-        if !channel.line.is_empty()
+        if self.leaves > 0
+            || !channel.line.is_empty()
             || !channel.can_take()
             || self.queue.bytes() >= config.queue_bytes_max
         {
