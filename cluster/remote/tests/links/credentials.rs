@@ -164,6 +164,7 @@ fn invalid_credentials_report_the_cause_and_remedy() {
     let other = ours.issue(|_| {});
     let foreign = theirs.issue(|_| {});
     let nameless = ours.issue(|params| params.subject_alt_names.clear());
+    let damaged = "-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n";
     for (outcome, expected) in [
         (
             ours.credentials(&expired),
@@ -187,6 +188,10 @@ fn invalid_credentials_report_the_cause_and_remedy() {
         (
             check("", &node.certificate, &node.key),
             &["no CA certificate"],
+        ),
+        (
+            check(damaged, &node.certificate, &node.key),
+            &["the CA certificate cannot be used"],
         ),
     ] {
         let said = complaint(outcome);

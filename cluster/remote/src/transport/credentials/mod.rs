@@ -163,7 +163,9 @@ impl Credentials {
 
         let mut roots = RootCertStore::empty();
         for certificate in authority {
-            roots.add(certificate).map_err(CredentialsError::Tls)?;
+            roots
+                .add(certificate)
+                .map_err(|error| CredentialsError::Authority(error.to_string()))?;
         }
         let roots = Arc::new(roots);
 
