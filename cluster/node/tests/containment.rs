@@ -120,6 +120,13 @@ async fn longest_names_and_largest_limits_work_and_a_longer_name_is_refused() {
     soon(node.shutdown()).await;
     let too_long = LinkConfigError::ClusterName { bytes: 769 };
     assert!(matches!(start(769).await, Err(NodeError::Links(error)) if error == too_long));
+
+    let check = |cluster_bytes| {
+        let config = NodeConfig::new("c".repeat(cluster_bytes), "n");
+        config.key(key()).plaintext_links_on_loopback().check()
+    };
+    check(768).unwrap();
+    assert!(matches!(check(769), Err(NodeError::Links(error)) if error == too_long));
 }
 
 #[test]

@@ -21,6 +21,9 @@ use crate::{
 /// detect the partition later, but always decide within four windows.
 const SIDE_LEASE_FACTOR: u32 = 8;
 
+/// The longest cluster name with which the links start. See [`LinkConfigError::ClusterName`].
+const CLUSTER_BYTES_MAX: usize = 768;
+
 /// The configuration of a [`Node`](super::Node).
 ///
 /// Every node needs a cluster name, a node name, the gossip [`key`](Self::key), and either TLS
@@ -395,6 +398,11 @@ impl NodeConfig {
     /// Returns the error that [`Node::start`](super::Node::start) would return.
     pub fn check(self) -> Result<(), NodeError> {
         let (keyring, _) = self.checked()?;
+        let bytes = self.cluster.len();
+        if bytes > CLUSTER_BYTES_MAX {
+            return Err(NodeError::Links(LinkConfigError::ClusterName { bytes }));
+        }
+
         let local = canonical(self.listen);
         let key = keyring.sealing().clone();
         let metadata = self.metadata_at(local);
