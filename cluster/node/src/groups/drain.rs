@@ -165,19 +165,24 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
     };
     let leave = is_leaving().then(|| links.expect_leave(&request.node));
 
-    let names = request.names.as_deref();
-    links.deliver_accepted(&request.node, names, awaiting).await;
-    drop(links);
-    request.confirmed.send(());
+    let deliver = async {
+        let names = request.names.as_deref();
+        links.deliver_accepted(&request.node, names, awaiting).await;
+        drop(links);
+        request.confirmed.send(());
+    };
 
-    // The announcement ends when the node is down, or its leave is cancelled.
-    if leave.is_some() {
+    // The announcement ends when the node is down, or its leave is cancelled. A backlog can last
+    // much longer.
+    let follow_leave = async {
+        let Some(_leave) = leave else { return };
         let mut watch = directory.watches.watch(Subject::Stop(Address {
             node: request.node.clone(),
             target: WHOLE_NODE.to_owned(),
         }));
         while is_leaving() && watch.changed().await.is_some() {}
-    }
+    };
+    tokio::join!(biased; deliver, follow_leave);
 }
 
 /// Returns whether the actor's node confirms that it holds `name` and is not stopping. A node of an
