@@ -1,6 +1,11 @@
 //! Calls to a name, whose holder comes and goes.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    pin::{Pin, pin},
+    sync::Arc,
+    task::Waker,
+    time::Duration,
+};
 
 use treewarden_cluster::{groups::WaitLimits, remote::LinkConfig};
 use treewarden_runtime::{
@@ -11,6 +16,12 @@ use treewarden_test_node::{config, start_with};
 use treewarden_test_support::until_async;
 
 use super::*;
+
+struct Unobserved;
+
+impl Observer for Unobserved {
+    fn on_life(&self, _: Life) {}
+}
 
 #[tokio::test]
 async fn calls_wait_in_order_until_the_name_has_a_holder() {
@@ -49,11 +60,6 @@ async fn ask_in_the_mailbox_of_a_stopped_holder_goes_to_the_next() {
 
 #[tokio::test]
 async fn ask_in_the_mailbox_of_a_stopped_holder_goes_to_its_next_incarnation() {
-    struct Unobserved;
-    impl Observer for Unobserved {
-        fn on_life(&self, _: Life) {}
-    }
-
     let [a, b, _c] = cluster().await;
     let bystander = remote_desk(&a, &b);
     for (name, node) in [("remote", &b), ("local", &a)] {
@@ -210,4 +216,91 @@ async fn drain_gets_the_accepted_tells_of_an_actor_that_has_had_many_names() {
     };
     let (total, ()) = tokio::join!(biased; desk.total(), drain);
     assert_eq!(total, Ok(10));
+}
+
+fn is_pending(future: Pin<&mut impl Future>) -> bool {
+    let mut context = std::task::Context::from_waker(Waker::noop());
+    future.poll(&mut context).is_pending()
+}
+
+/// Blocks a desk whose mailbox holds one message, and fills that mailbox. Returns the gate.
+async fn block(desk: &ActorRef<DeskMsg>) -> tokio::sync::oneshot::Sender<()> {
+    let (open, gate) = tokio::sync::oneshot::channel();
+    desk.tell(DeskMsg::WaitAt(gate)).await.unwrap();
+    desk.tell(DeskMsg::Add(0)).await.unwrap();
+    open
+}
+
+fn small_desk_on(node: &Node) -> ActorRef<DeskMsg> {
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    node.system().spawn_with(options, Desk::default()).unwrap()
+}
+
+#[tokio::test]
+async fn call_that_sees_its_refusal_after_the_restart_goes_to_the_next_incarnation() {
+    let node = start("a", &[]).await;
+    let factory = |_: Init<DeskMsg>| async { Ok(Some(Desk::default())) };
+    let spec = HostSpec::new("/desk").mailbox(Mailbox::bounded(1));
+    let hosted = node.system().host(spec, factory, Arc::new(Unobserved));
+    let (holder, host) = hosted.unwrap();
+    node.groups().register("desk", &holder).unwrap();
+    host.start();
+    let open = block(&holder).await;
+
+    let desk = DeskClient::from(node.groups().named("desk"));
+    let mut telling = pin!(async { desk.add(7).await });
+    let mut asking = pin!(async { desk.total().await });
+    assert!(is_pending(telling.as_mut()) && is_pending(asking.as_mut()));
+
+    host.stop(false);
+    open.send(()).unwrap();
+    until("the exit", || holder.state() != AddressState::Running).await;
+    host.mark(AddressState::Stopped);
+    host.start();
+    until("the start", || holder.state() == AddressState::Running).await;
+
+    soon(telling).await.unwrap();
+    assert_eq!(soon(asking).await, Ok(7));
+}
+
+#[tokio::test(start_paused = true)]
+async fn wait_for_capacity_leaves_the_time_to_wait_for_a_holder() {
+    let node = start("a", &[]).await;
+    let first = small_desk_on(&node);
+    node.groups().register("desk", &first).unwrap();
+    let _open = block(&first).await;
+
+    let limit = Duration::from_secs(1);
+    let limits = WaitLimits::default().time(limit);
+    let desk = DeskClient::from(node.groups().named_with("desk", limits));
+    let replace = async {
+        tokio::time::sleep(2 * limit).await;
+        first.kill();
+        first.closed().await;
+        tokio::time::sleep(limit / 2).await;
+        node.groups().register("desk", &desk_on(&node)).unwrap();
+    };
+
+    let (told, total, ()) = tokio::join!(biased; desk.add(7), desk.total(), replace);
+    told.unwrap();
+    total.unwrap();
+}
+
+#[tokio::test]
+async fn cancelled_leave_ends_although_an_actor_still_has_a_backlog() {
+    let [a, b, _c] = cluster().await;
+    let other = remote_desk(&b, &a);
+    let slow = small_desk_on(&a);
+    a.expose("slow", &slow).unwrap();
+    let _open = block(&slow).await;
+    let to_slow = b.remote(&a.id(), "slow");
+    to_slow.tell(DeskMsg::Add(1)).await.unwrap();
+
+    let refused = until_async("the leave", async || other.total().await.is_err());
+    tokio::select! {
+        _ = a.leave() => panic!("the backlog delays the leave"),
+        () = refused => {}
+    }
+
+    until_async("the withdrawal", async || other.total().await.is_ok()).await;
 }

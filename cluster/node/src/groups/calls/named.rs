@@ -14,6 +14,7 @@ use std::{
 
 use tokio::{
     sync::{RwLock, Semaphore, oneshot},
+    task::yield_now,
     time::{Instant, sleep, timeout_at},
 };
 use treewarden_base::duration::capped;
@@ -48,7 +49,8 @@ pub struct WaitLimits {
 impl WaitLimits {
     /// Sets how long a tell, or an ask without a deadline, waits for a holder.
     ///
-    /// The call then fails with `NoReceiver`. The default is 30 seconds.
+    /// The call then fails with `NoReceiver`. The time starts again if the call loses its holder,
+    /// for example while it waits for capacity. The default is 30 seconds.
     pub fn time(mut self, time: Duration) -> Self {
         self.time = capped(time);
         self
@@ -111,6 +113,16 @@ struct Holder<M> {
     is_stopped: bool,
     /// Present if it is local.
     asks: Option<LocalAsks>,
+}
+
+impl<M: RemoteMessage> Holder<M> {
+    /// Returns the number of the current incarnation, if the holder is local.
+    fn incarnation(&self) -> Option<u64> {
+        match &self.actor {
+            ClusterRef::Local(actor) => Some(actor.incarnation()),
+            ClusterRef::Remote(_) => None,
+        }
+    }
 }
 
 impl<M> Clone for Holder<M> {
@@ -223,7 +235,7 @@ impl<M: RemoteMessage> Named<M> {
     }
 
     pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
-        let deadline = Instant::now() + self.wait_time;
+        let mut deadline = Instant::now() + self.wait_time;
         loop {
             let holder = match self.wait_for_holder(deadline).await {
                 Ok(holder) => holder,
@@ -238,9 +250,12 @@ impl<M: RemoteMessage> Named<M> {
             let Err(error) = told else {
                 return Ok(());
             };
+
+            // The time that the tell has waited for capacity does not count.
+            deadline = Instant::now() + self.wait_time;
             let is_repeated = match error {
                 ClusterTellError::Local(TellError::Stopped(_) | TellError::Gone(_)) => {
-                    self.is_replaced(&holder, deadline).await
+                    self.is_replaced(&holder, deadline, || true).await
                 }
                 ClusterTellError::Remote(
                     RemoteTellError::Disconnected(_) | RemoteTellError::NodeDown(_),
@@ -251,6 +266,11 @@ impl<M: RemoteMessage> Named<M> {
                 return Err(error);
             }
             message = error.into_message();
+
+            // A holder that was just started opens its mailbox only when its task runs.
+            if holder.actor.is_local() {
+                yield_now().await;
+            }
         }
     }
 
@@ -263,7 +283,9 @@ impl<M: RemoteMessage> Named<M> {
     ) -> Result<T, RemoteAskError> {
         // This deadline limits only the waits for a holder. The reply is awaited under `terms`,
         // which may have no deadline.
-        let deadline = deadline_of(&terms).unwrap_or_else(|| Instant::now() + self.wait_time);
+        let own_deadline = deadline_of(&terms);
+        let next_deadline = || own_deadline.unwrap_or_else(|| Instant::now() + self.wait_time);
+        let mut deadline = next_deadline();
         let links = self
             .groups
             .directory
@@ -279,11 +301,13 @@ impl<M: RemoteMessage> Named<M> {
             let holder = self.wait_for_holder(deadline).await;
             let holder = holder.map_err(|reason| self.ask_error(reason))?;
             if holder.is_stopped {
-                if self.is_replaced(&holder, deadline).await {
+                if self.is_replaced(&holder, deadline, || true).await {
                     continue;
                 }
                 return Err(AskError::Dead.into());
             }
+
+            let incarnation = holder.incarnation();
 
             // A holder that hands over waits for the asks that it has accepted.
             let pending = holder.asks.clone().map(LocalAsks::begin);
@@ -294,12 +318,16 @@ impl<M: RemoteMessage> Named<M> {
             drop(pending);
             let error = match answer {
                 Ok(answer) => return Ok(answer),
-                // The request was not sent, and `wait_for_holder` waits for the link. A request
-                // cannot be repeated if it carries the replies of other askers, because they have
-                // already received the failure.
-                Err(RemoteAskError::NotConnected) if request.can_repeat() => continue,
                 Err(error) => error,
             };
+            deadline = next_deadline();
+
+            // The request was not sent, and `wait_for_holder` waits for the link. A request cannot
+            // be repeated if it carries the replies of other askers, because they have already
+            // received the failure.
+            if error == RemoteAskError::NotConnected && request.can_repeat() {
+                continue;
+            }
 
             // Other errors are safe to retry too, but they come from a running holder. A repeat
             // would fail in the same way, or add to its overload.
@@ -311,7 +339,11 @@ impl<M: RemoteMessage> Named<M> {
             );
 
             // While the stopped holder still has the name, a repeat would go to it again.
-            if !(has_stopped && request.can_repeat() && self.is_replaced(&holder, deadline).await) {
+            let has_restarted = || holder.incarnation() != incarnation;
+            let is_repeated = has_stopped
+                && request.can_repeat()
+                && self.is_replaced(&holder, deadline, has_restarted).await;
+            if !is_repeated {
                 return Err(error);
             }
         }
@@ -439,7 +471,15 @@ impl<M: RemoteMessage> Named<M> {
 
     /// Waits until a stopped `holder` has lost the name or is announced to run again, and returns
     /// whether that happened in time.
-    async fn is_replaced(&self, holder: &Holder<M>, deadline: Instant) -> bool {
+    ///
+    /// A local holder may already run again. `had_stopped` then tells whether the refusal came from
+    /// a stop, and not from a handler.
+    async fn is_replaced(
+        &self,
+        holder: &Holder<M>,
+        deadline: Instant,
+        had_stopped: impl FnOnce() -> bool,
+    ) -> bool {
         // A holder cannot stop while its own handler waits.
         if matches!(&holder.actor, ClusterRef::Local(actor) if actor.is_current()) {
             return false;
@@ -458,7 +498,7 @@ impl<M: RemoteMessage> Named<M> {
         let directory = &self.groups.directory;
         let is_stopped_here =
             || !directory.with(|state| state.is_serving(&self.name, &address.target));
-        let was_stopped_here = holder.actor.is_local() && is_stopped_here();
+        let was_stopped_here = holder.actor.is_local() && (is_stopped_here() || had_stopped());
         if was_stopped_here {
             directory.announce(&address.target);
         }
