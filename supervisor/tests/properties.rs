@@ -67,7 +67,7 @@ struct Seen {
     is_live: bool,
     is_told_to_end: bool,
     is_renewed: bool,
-    /// Whether the child has started, and has neither ended for good nor been terminated since.
+    /// Whether the child has started, and has neither exited permanently nor been terminated since.
     should_run: bool,
     /// Whether its latest incarnation has failed, so that a group may wait for it.
     has_failed: bool,
