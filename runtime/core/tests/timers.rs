@@ -635,3 +635,29 @@ async fn slow_ticks_do_not_starve_a_fair_or_adaptive_mailbox() {
         assert_eq!(told.within(9 * SECOND).await, "other@3.0", "{mailbox:?}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn ticks_that_fill_a_mailbox_do_not_block_its_senders() {
+    let (sender, receiver) = mpsc::unbounded_channel();
+    let clock = Clock {
+        began: Instant::now(),
+        told: sender,
+        timer: None,
+    };
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
+    let clock = System::new("test").spawn_with(options, clock).unwrap();
+    let mut told = Told(receiver);
+
+    let slow_ticks = set(|cx| {
+        let mut start = || cx.send_every(SECOND, MissedTicks::Burst, || Msg::Busy(2 * SECOND));
+        start();
+        start();
+        start()
+    });
+    clock.tell(slow_ticks).await.unwrap();
+    assert_eq!(told.within(10 * SECOND).await, "");
+
+    let telling = tokio::time::timeout(60 * SECOND, clock.tell(Msg::Tick("other")));
+    assert!(matches!(telling.await, Ok(Ok(()))));
+    assert!(told.within(10 * SECOND).await.starts_with("other@"));
+}

@@ -49,6 +49,14 @@ pub(super) enum Dequeued {
     Reserved(Slot),
 }
 
+/// What a full mailbox lacks for a new message.
+#[derive(Clone, Copy)]
+pub(super) enum Shortage {
+    Slot,
+    /// The mailbox may lack a slot too, which any displaced message frees.
+    Bytes,
+}
+
 /// Whether queued messages may be displaced to admit a new message.
 pub(super) enum Admission {
     /// The new message is refused, even if there is capacity.
@@ -120,7 +128,12 @@ impl QueueDiscipline {
     }
 
     /// Decides which messages may be displaced for a new message with this tag.
-    pub(super) fn admission(&self, tag: Tag, weight_bytes: usize, has_room: bool) -> Admission {
+    pub(super) fn admission(
+        &self,
+        tag: Tag,
+        weight_bytes: usize,
+        shortage: Option<Shortage>,
+    ) -> Admission {
         let others = |(count, weight_bytes)| Admission::Others {
             count,
             weight_bytes,
@@ -133,22 +146,24 @@ impl QueueDiscipline {
                     others(queue.yielding_to(criticality))
                 }
             }
-            (Self::Fair(queue), Tag::Keyed(key)) if queue.yields_to(key, weight_bytes.max(1)) => {
+            _ if shortage.is_none() => others((0, 0)),
+            (Self::Fair(queue), Tag::Keyed(key))
+                if shortage.is_some_and(|it| queue.yields_to(key, weight_bytes.max(1), it)) =>
+            {
                 others(queue.all_but(key))
             }
-            _ if has_room => others((0, 0)),
             _ => Admission::Newcomer,
         }
     }
 
     /// Removes one message to make room for a new message with this tag.
-    pub(super) fn displace_for(&mut self, tag: Tag) -> Option<Weighed> {
+    pub(super) fn displace_for(&mut self, tag: Tag, shortage: Shortage) -> Option<Weighed> {
         match (self, tag) {
             (Self::Arrival(queue), _) => queue.take_oldest(),
             (Self::Adaptive(queue), Tag::Stamped(_, criticality)) => {
                 queue.displace_for(criticality)
             }
-            (Self::Fair(queue), Tag::Keyed(key)) => queue.displace_for(key),
+            (Self::Fair(queue), Tag::Keyed(key)) => queue.displace_for(key, shortage),
             _ => None,
         }
     }

@@ -12,6 +12,8 @@
 //! # Rules
 //!
 //! * Messages of one key are served in arrival order, and the newest is displaced first.
+//! * The length of a queue is its weight if the mailbox lacks bytes, and otherwise its number of
+//!   messages.
 //! * A new message is refused if its own queue is the longest or would become the longest.
 //!   Otherwise it displaces as many messages from the longest queues as necessary, provided that
 //!   this can free enough capacity. Weightless messages lengthen a queue but free no weight.
@@ -20,7 +22,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::discipline::{Dequeued, Slot, Weighed};
+use super::discipline::{Dequeued, Shortage, Slot, Weighed};
 use super::reserved::{Precedence, ReservedQueue};
 
 /// See the [module](self).
@@ -33,6 +35,8 @@ pub(super) struct FairQueue {
     turn_has_begun: bool,
     /// The total cost and the key of each queue. The last entry is the longest queue.
     by_cost: BTreeSet<(usize, u64)>,
+    /// The same for the number of messages.
+    by_len: BTreeSet<(usize, u64)>,
     /// The largest cost of a message since the queue was last empty, up to `quantum_max`. A larger
     /// quantum would only lengthen the turn of a key with many small messages.
     quantum: usize,
@@ -65,6 +69,7 @@ impl FairQueue {
             round: VecDeque::new(),
             turn_has_begun: false,
             by_cost: BTreeSet::new(),
+            by_len: BTreeSet::new(),
             quantum: 1,
             quantum_max: weight_bytes_max.map_or(1, |max| (max / TURNS_FOR_THE_HEAVIEST).max(1)),
             len: 0,
@@ -93,10 +98,12 @@ impl FairQueue {
             }
         });
         self.by_cost.remove(&(queue.cost, key));
+        self.by_len.remove(&(queue.waiting.len(), key));
         queue.cost += cost;
         queue.weight_bytes += weight_bytes;
         queue.waiting.push_back(message);
         self.by_cost.insert((queue.cost, key));
+        self.by_len.insert((queue.waiting.len(), key));
         self.len += 1;
         self.weight_bytes += weight_bytes;
     }
@@ -114,15 +121,26 @@ impl FairQueue {
 
     /// Returns whether a new message with this key and cost may displace others, which requires
     /// that its own queue stays shorter than the longest.
-    pub(super) fn yields_to(&self, key: u64, cost: usize) -> bool {
-        let longest = self.by_cost.last().map_or(0, |&(cost, _)| cost);
-        let own = self.queues.get(&key).map_or(0, |queue| queue.cost);
-        own.saturating_add(cost) < longest
+    pub(super) fn yields_to(&self, key: u64, cost: usize, shortage: Shortage) -> bool {
+        let longest = |all: &BTreeSet<(usize, u64)>| all.last().map_or(0, |&(length, _)| length);
+        let own = self.queues.get(&key);
+        match shortage {
+            Shortage::Slot => {
+                own.map_or(0, |queue| queue.waiting.len()) + 1 < longest(&self.by_len)
+            }
+            Shortage::Bytes => {
+                own.map_or(0, |queue| queue.cost).saturating_add(cost) < longest(&self.by_cost)
+            }
+        }
     }
 
     /// Takes the newest message out of the longest queue that has another key.
-    pub(super) fn displace_for(&mut self, key: u64) -> Option<Weighed> {
-        let others = self.by_cost.iter().rev();
+    pub(super) fn displace_for(&mut self, key: u64, shortage: Shortage) -> Option<Weighed> {
+        let lengths = match shortage {
+            Shortage::Slot => &self.by_len,
+            Shortage::Bytes => &self.by_cost,
+        };
+        let others = lengths.iter().rev();
         let longest = others
             .map(|&(_, other)| other)
             .find(|&other| other != key)?;
@@ -161,6 +179,7 @@ impl FairQueue {
         self.len -= 1;
         self.weight_bytes -= message.weight_bytes;
         self.by_cost.remove(&(queue.cost, key));
+        self.by_len.remove(&(queue.waiting.len() + 1, key));
         queue.cost -= cost_of(&message);
         queue.weight_bytes -= message.weight_bytes;
         if queue.waiting.is_empty() {
@@ -173,6 +192,7 @@ impl FairQueue {
             }
         } else {
             self.by_cost.insert((queue.cost, key));
+            self.by_len.insert((queue.waiting.len(), key));
         }
         Some(message)
     }

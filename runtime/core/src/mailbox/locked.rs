@@ -26,7 +26,9 @@ use slab::Slab;
 
 use super::claim::{Claim, Claimed};
 use super::config::{Accessors, KeyOf, QueueConfig, Weigher};
-use super::discipline::{Admission, ArrivalQueue, Dequeued, QueueDiscipline, Tag, Weighed};
+use super::discipline::{
+    Admission, ArrivalQueue, Dequeued, QueueDiscipline, Shortage, Tag, Weighed,
+};
 use super::fair::FairQueue;
 use super::peek_slot::PeekSlot;
 use super::policy::{ByClass, MailboxLoad, OnFull, Policy};
@@ -199,11 +201,11 @@ impl<T> Locked<T> {
 
         // Decide before displacing anything, so that no message is lost for one that is then
         // refused.
-        let has_room = self.fits(&state, message.weight_bytes);
-        let could_have_room = match state.queue.admission(tag, message.weight_bytes, has_room) {
+        let shortage = self.shortage(&state, message.weight_bytes);
+        let could_have_room = match state.queue.admission(tag, message.weight_bytes, shortage) {
             // The discipline refuses the new message, even if there is capacity.
             Admission::Newcomer => false,
-            Admission::Others { .. } if has_room => true,
+            Admission::Others { .. } if shortage.is_none() => true,
             // At most `count` messages of this total weight may be displaced. The new message must
             // fit by count and by weight once they are gone.
             Admission::Others {
@@ -416,9 +418,16 @@ impl<T> Locked<T> {
     }
 
     fn fits(&self, state: &State<T>, weight_bytes: usize) -> bool {
+        self.shortage(state, weight_bytes).is_none()
+    }
+
+    fn shortage(&self, state: &State<T>, weight_bytes: usize) -> Option<Shortage> {
         // After an overdraft, the queue can weigh more than its limit.
         let free_bytes = self.weight_bytes_max().checked_sub(state.weight_bytes);
-        state.ordinary < self.capacity && free_bytes.is_some_and(|free| weight_bytes <= free)
+        if free_bytes.is_none_or(|free| weight_bytes > free) {
+            return Some(Shortage::Bytes);
+        }
+        (state.ordinary >= self.capacity).then_some(Shortage::Slot)
     }
 
     /// Returns whether at least half the capacity is free, by count and by weight. This threshold
@@ -450,8 +459,8 @@ impl<T> Locked<T> {
     /// Removes messages until the new one fits, or until the discipline displaces no more.
     fn displace(&self, state: &mut State<T>, tag: Tag, weight_bytes: usize) -> Vec<T> {
         let mut displaced = Vec::new();
-        while !self.fits(state, weight_bytes)
-            && let Some(message) = state.queue.displace_for(tag)
+        while let Some(shortage) = self.shortage(state, weight_bytes)
+            && let Some(message) = state.queue.displace_for(tag, shortage)
         {
             state.ordinary -= 1;
             state.weight_bytes -= message.weight_bytes;

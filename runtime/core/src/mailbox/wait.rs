@@ -94,6 +94,8 @@ struct Senders {
     /// Senders that were served and are still to be woken.
     served: VecDeque<Waker>,
     is_watched: bool,
+    /// See [`WaitList::ahead_end`].
+    ahead_end: u64,
 }
 
 struct WaitEntry {
@@ -160,6 +162,18 @@ impl<T> WaitList<T> {
         let Waiter { value, waker } = entries.senders.pop_front()?;
         let value = entries.messages.remove(value);
         Some(Waiter { value, waker })
+    }
+
+    /// Returns the number at which the messages end that a FIFO has admitted ahead of the waiting
+    /// senders. Every later message is in a reserved slot.
+    pub(super) fn ahead_end(&self) -> u64 {
+        self.senders().map_or(0, |senders| senders.ahead_end)
+    }
+
+    pub(super) fn set_ahead_end(&mut self, number: u64) {
+        if let Some(senders) = self.senders_mut() {
+            senders.ahead_end = number;
+        }
     }
 
     /// Remembers a sender that was served, to be woken later.

@@ -4,7 +4,8 @@
 //! and the next incarnation does not handle its queued message. Each timer has one reserved slot
 //! beyond the mailbox's capacity. Its message therefore never waits and is never refused, and
 //! memory stays bounded. In a FIFO mailbox, a queued timer message still counts toward the length
-//! that senders compare with the capacity.
+//! that senders compare with the capacity. If such messages alone fill the mailbox, the waiting
+//! senders enter one at a time.
 //!
 //! Timers use tokio's clock, rounded up to the millisecond, so they follow a paused clock. The
 //! timers of an actor fire in the order of their due times, and then in the order in which they were
@@ -162,8 +163,8 @@ impl<A: Actor> Context<A> {
     /// fails. A period below one millisecond is treated as one millisecond.
     ///
     /// A queued tick can occupy mailbox capacity. If ticks may come faster than the actor handles
-    /// them, give it a capacity above its number of timers. Other senders could otherwise wait
-    /// forever.
+    /// them, give it a capacity above its number of timers. A sender that does not wait, such as
+    /// `try_tell`, could otherwise always find the mailbox full.
     ///
     /// # Panics
     ///

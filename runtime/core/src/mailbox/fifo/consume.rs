@@ -190,9 +190,20 @@ impl<T> FifoConsumer<'_, T> {
         let (late, first) = {
             let mut line = lock(&fifo.line);
             let late = line.take_served();
-            while !line.is_empty()
-                && let Ok(reserved) = fifo.reserve(1, Entry::FromLine)
-            {
+            let head = number(fifo.head.load(Relaxed));
+            while !line.is_empty() {
+                // Timers can keep the queue full with messages in reserved slots. When only those
+                // are left, one sender enters regardless, or it could wait forever.
+                let entry = if head >= line.ahead_end() {
+                    Entry::Reserved
+                } else {
+                    Entry::FromLine
+                };
+                let Ok(reserved) = fifo.reserve(1, entry) else {
+                    break;
+                };
+                line.set_ahead_end(reserved.number + 1);
+
                 let waiter = line
                     .pop_front()
                     .expect("the wait queue is locked and was not empty");

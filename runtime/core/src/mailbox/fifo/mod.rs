@@ -60,7 +60,8 @@
 //! which is never short, and in a rewind, which stops at `head_start`.
 //!
 //! **Capacity** limits the difference between the tail's number and `published`. A sender checks it
-//! before the swap. `published` only increases, so the bound still holds when the swap succeeds.
+//! before the swap, and uses the number of `head` instead if the queue seems full. Both only
+//! increase, so the bound still holds when the swap succeeds. No access to a slot depends on them.
 //! The consumer publishes after each message if the capacity is small, and otherwise at the end of
 //! each block. It also publishes when it parks or pauses. Slots that parking or trimming skips have
 //! no numbers and do not count.
@@ -124,7 +125,7 @@ pub(super) use consume::FifoConsumer;
 /// The capacity of an unbounded queue. It is small enough that sums with it do not overflow.
 const UNBOUNDED: u64 = u64::MAX / 2;
 /// Below this capacity, each dequeue is published immediately. Publishing once per block would
-/// noticeably refuse messages too early.
+/// serve waiting senders noticeably late.
 const PUBLISH_EACH_BELOW: u64 = 64;
 
 /// Up to this capacity all blocks are kept until the queue is trimmed.

@@ -21,7 +21,8 @@ pub(super) enum Entry {
     Ordinary,
     /// Requires free capacity. The caller holds the wait list's lock.
     FromLine,
-    /// Ignores the capacity, because the slot was reserved elsewhere.
+    /// Ignores the capacity, because the slot was reserved elsewhere, or because all queued
+    /// messages are in such slots.
     Reserved,
 }
 
@@ -31,7 +32,7 @@ pub(super) struct Reserved<T> {
     first: usize,
     count: usize,
     /// The number of the first message.
-    number: u64,
+    pub(super) number: u64,
     /// Whether the consumer is parked. If so, the holder must wake it after writing all slots.
     pub(super) wakes: bool,
 }
@@ -138,10 +139,11 @@ impl<T> Fifo<T> {
             // (`line`). The flag is set before the capacity is read again, and the consumer
             // publishes capacity before it reads the flag. At least one side therefore sees the
             // other's write. `dekker` adds a fence only for the model checker.
-            self.tail.fetch_or(WAITERS, SeqCst);
+            let tail = self.tail.fetch_or(WAITERS, SeqCst);
             dekker();
             // A new sender must not overtake senders that are already waiting.
-            let pushed = if line.is_empty() {
+            let is_first = line.is_empty();
+            let pushed = if is_first {
                 self.push(value, Entry::FromLine)
             } else {
                 Err((Denied::Full, value))
@@ -149,7 +151,11 @@ impl<T> Fifo<T> {
 
             match pushed {
                 Err((Denied::Full, value)) => {
-                    return Ok(Joined::Waiting(line.join(value, waker)));
+                    let key = line.join(value, waker);
+                    if is_first {
+                        line.set_ahead_end(number(position(tail)));
+                    }
+                    return Ok(Joined::Waiting(key));
                 }
                 // The other two results occur only with an empty list, so the flag can be cleared.
                 Err((Denied::Closed, value)) => {
@@ -273,10 +279,18 @@ impl<T> Fifo<T> {
             let mut count = wanted.min(SLOTS - first);
             // A `Reserved` message, such as that of a timer, has a slot beyond the capacity.
             if !matches!(entry, Entry::Reserved) {
-                let limit = self.published.load(SeqCst) + self.capacity;
                 // With a stale tail, this difference may be negative or too large, but the swap
                 // then fails.
-                match limit.saturating_sub(number(position(tail))) {
+                let room_after = |dequeued: u64| {
+                    (dequeued + self.capacity).saturating_sub(number(position(tail)))
+                };
+                let mut room = room_after(self.published.load(SeqCst));
+
+                // `published` lags by up to a block, which must not refuse a message that fits.
+                if room < count as u64 {
+                    room = room.max(room_after(number(self.head.load(Relaxed))));
+                }
+                match room {
                     0 => break Denied::Full,
                     room => count = count.min(usize::try_from(room).unwrap_or(usize::MAX)),
                 }

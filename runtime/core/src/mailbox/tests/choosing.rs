@@ -489,3 +489,25 @@ fn fair_mailbox_keeps_weight_limit_with_weightless_messages() {
     assert_eq!(queue.load().weight_bytes, 60);
     assert_eq!(drain(&queue).len(), 201);
 }
+
+#[test]
+fn fair_mailbox_that_lacks_a_slot_spares_a_key_with_one_heavy_message() {
+    let mailbox = Mailbox::bounded(4)
+        .weigh(1000, |letter: &Letter| letter.weight_bytes)
+        .fair_by(|letter: &Letter| letter.key);
+    let weighing = |number, key, weight_bytes| Letter {
+        weight_bytes,
+        ..keyed(number, key)
+    };
+
+    for place in [0, 9] {
+        let queue = queue(&mailbox);
+        for number in 0..10 {
+            let _ = match number == place {
+                true => queue.try_push(weighing(100, 2, 500)),
+                false => queue.try_push(weighing(number, 1, 1)),
+            };
+        }
+        assert!(drain(&queue).contains(&100), "sent as number {place}");
+    }
+}

@@ -17,6 +17,8 @@ struct Model {
     /// Whether force-pushed messages use capacity. They do in a FIFO, but not in a locked queue.
     reserved_take_room: bool,
     reserved: VecDeque<u64>,
+    /// The number of queued messages that were admitted ahead of the waiting senders.
+    ahead: usize,
 }
 
 impl Model {
@@ -32,10 +34,12 @@ impl Model {
     /// Moves waiting messages over; returns the keys that are served.
     fn serve(&mut self) -> Vec<WaitKey> {
         let mut served = Vec::new();
-        while self.occupied() < self.capacity
+        // Messages in reserved slots never keep a sender waiting forever.
+        while (self.occupied() < self.capacity || self.ahead == 0)
             && let Some((key, value)) = self.waiting.pop_front()
         {
             self.queued.push_back(value);
+            self.ahead = self.queued.len();
             served.push(key);
         }
         served
@@ -43,6 +47,7 @@ impl Model {
 
     fn pop(&mut self) -> Option<u64> {
         let value = self.queued.pop_front()?;
+        self.ahead = self.ahead.saturating_sub(1);
         if self.reserved.front() == Some(&value) {
             self.reserved.pop_front();
         }
@@ -61,6 +66,7 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
         closed: false,
         reserved_take_room,
         reserved: VecDeque::new(),
+        ahead: 0,
     };
     let mut random = Random::new(seed);
     let mut next = 0;
@@ -71,11 +77,13 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
     for step in 0..steps {
         let at = format!("seed {seed}, step {step}, {mailbox:?}");
         match random.below(20) {
-            // A push must be refused or queued as in the model. The queue may report free capacity
+            // A push must be refused or queued as in the model. The queue may serve waiting senders
             // late, until the consumer publishes. Every operation here that depends on capacity
-            // therefore publishes first.
+            // therefore publishes first, if senders wait.
             0..=5 => {
-                queue.consume().expect(&at).publish();
+                if !model.waiting.is_empty() {
+                    queue.consume().expect(&at).publish();
+                }
                 assert_served(&queue, model.serve(), &at);
                 let message = fresh();
                 let value = message.value;
@@ -111,7 +119,9 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
                 }
             }
             7 => {
-                queue.consume().expect(&at).publish();
+                if !model.waiting.is_empty() {
+                    queue.consume().expect(&at).publish();
+                }
                 assert_served(&queue, model.serve(), &at);
                 let mut values: VecDeque<_> = (0..random.below(70)).map(|_| fresh()).collect();
                 let asked: Vec<_> = values.iter().map(|message| message.value).collect();
@@ -126,7 +136,9 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
                 model.queued.extend(&asked[..batch.pushed]);
             }
             8..=9 => {
-                queue.consume().expect(&at).publish();
+                if !model.waiting.is_empty() {
+                    queue.consume().expect(&at).publish();
+                }
                 assert_served(&queue, model.serve(), &at);
                 let message = fresh();
                 let value = message.value;
@@ -143,6 +155,9 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
                             model.occupied() >= model.capacity || !model.waiting.is_empty(),
                             "{at}"
                         );
+                        if model.waiting.is_empty() {
+                            model.ahead = model.queued.len();
+                        }
                         model.waiting.push_back((key, value));
                     }
                     Err(Rejected::Closed(back)) => {
@@ -178,12 +193,16 @@ fn run(mailbox: &Mailbox, reserved_take_room: bool, seed: u64, steps: u64) {
                 for _ in 0..random.below(40) {
                     // Publishing first makes the moment at which waiters are served the same as the
                     // model's.
-                    consumer.publish();
+                    if !model.waiting.is_empty() {
+                        consumer.publish();
+                    }
                     assert_served(&queue, model.serve(), &at);
                     let popped = consumer.pop().map(|message| message.value);
                     assert_eq!(popped, model.pop(), "{at}");
                 }
-                consumer.publish();
+                if !model.waiting.is_empty() {
+                    consumer.publish();
+                }
                 assert_served(&queue, model.serve(), &at);
             }
             16 => {
