@@ -21,6 +21,7 @@ enum Way {
     TellFromTask,
     Ask,
     AskStoppedActor,
+    TellStoppedActor,
     Timer,
 }
 
@@ -49,6 +50,10 @@ impl Actor for Relay {
                 next.closed().await;
                 let own = next.ask(|own| Msg::Passed(vec![own, reply])).await;
                 assert_eq!(own, Err(AskError::Dead));
+            }
+            Way::TellStoppedActor => {
+                next.closed().await;
+                next.tell(Msg::Passed(vec![reply])).await?;
             }
             Way::Timer => {
                 cx.send_after(SECOND / 2, Msg::Passed(vec![reply]));
@@ -89,4 +94,33 @@ async fn request_that_is_discarded_is_safe_to_retry() {
     let ask = || actor.ask(|reply| Msg::Pass(Way::Tell, reply));
     let answers = tokio::join!(ask(), ask().timeout(9 * SECOND));
     assert_eq!(answers, (Err(AskError::Dead), Err(AskError::Dead)));
+}
+
+#[tokio::test(start_paused = true)]
+async fn reply_in_the_error_of_a_failed_handler_ends_its_ask() {
+    let system = System::new("test");
+    let relay = system.spawn(Relay(Some(doomed(&system))));
+    let asked = relay.ask(|reply| Msg::Pass(Way::TellStoppedActor, reply));
+    let error = asked.timeout(60 * SECOND).await.unwrap_err();
+    assert_eq!(error, AskError::CrashedWhileHandling);
+}
+
+#[test]
+fn failure_drops_the_message_that_an_error_returns() {
+    use std::sync::Arc;
+
+    use treewarden_runtime::{BlockingTellError, TellError, RouteError, PushError};
+
+    let message = Arc::new(());
+    let failures = [
+        Failure::from(TellError::Full(message.clone())),
+        Failure::from(BlockingTellError::Timeout(message.clone())),
+        Failure::from(RouteError::TooHeavy(message.clone())),
+        Failure::from(PushError::Full(message.clone())),
+    ];
+    assert_eq!(Arc::strong_count(&message), 1);
+    assert_eq!(failures[0].to_string(), TellError::Full(()).to_string());
+
+    let without_message = Failure::from(TellError::Full(()));
+    assert!(without_message.downcast_ref::<TellError<()>>().is_some());
 }

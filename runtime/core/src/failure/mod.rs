@@ -8,7 +8,10 @@
 pub(crate) mod exit;
 pub(crate) mod panics;
 
-use std::{backtrace::Backtrace, error::Error, fmt, panic::Location, sync::Arc};
+use std::{
+    any::type_name, backtrace::Backtrace, error::Error, fmt, mem::needs_drop, panic::Location,
+    sync::Arc,
+};
 
 use crate::failure::panics::Contained;
 
@@ -16,6 +19,11 @@ use crate::failure::panics::Contained;
 ///
 /// Cloning costs one increment. A backtrace is captured when the environment enables backtraces
 /// (`RUST_BACKTRACE` or `RUST_LIB_BACKTRACE`), and costs nothing otherwise.
+///
+/// A supervisor keeps the last failures of a child, with their errors. An error should therefore not
+/// own a [`Reply`](crate::Reply), whose asker would keep waiting. From an error that returns a message,
+/// such as [`TellError`](crate::TellError), `?` keeps only the text. If you wrap such an error in
+/// your own, take the message out first.
 ///
 /// ```
 /// use treewarden_runtime::Failure;
@@ -191,8 +199,26 @@ impl Failure {
 impl<E: Error + Send + Sync + 'static> From<E> for Failure {
     #[track_caller]
     fn from(error: E) -> Self {
+        // A supervisor keeps a failure for long. A `Reply` in it would keep its asker waiting.
+        if needs_drop::<E>() && returns_a_message(type_name::<E>()) {
+            return Self::msg(error.to_string());
+        }
         Self::new(Box::new(error), None, false)
     }
+}
+
+/// Returns whether the type with this name is an error of Treewarden that returns a message to its
+/// sender. These errors are generic, so neither a downcast nor a second `From` can select them.
+fn returns_a_message(error_type: &str) -> bool {
+    const GENERIC_TYPES: [&str; 5] = [
+        "TellError<",
+        "TellAllError<",
+        "RouteError<",
+        "PushError<",
+        "StashFull<",
+    ];
+    error_type.starts_with("treewarden")
+        && GENERIC_TYPES.iter().any(|name| error_type.contains(name))
 }
 
 impl From<Failure> for Box<dyn Error> {
