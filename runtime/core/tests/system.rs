@@ -58,6 +58,20 @@ async fn name_is_free_as_soon_as_a_caller_learns_that_its_actor_is_gone() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn name_that_looks_like_a_number_gets_a_path_of_its_own() {
+    let system = system();
+    let unnamed = system.spawn(Puppet::default());
+    let number = unnamed.id().to_string();
+    let names = [number.clone(), format!("#{number}"), "#general".to_owned()];
+    let named = names.map(|name| system.spawn_named(name, Puppet::default()).unwrap());
+
+    assert_eq!(&*named[2].path(), "/#general");
+    for actor in named.iter().chain([&unnamed]) {
+        assert_eq!(&system.actor::<Msg>(&actor.path()).unwrap(), actor);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn two_systems_know_nothing_of_each_other() {
     let one = System::new("one");
     let other = System::new("other");

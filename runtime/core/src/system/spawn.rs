@@ -190,7 +190,7 @@ impl System {
             .queue_config(message_of, accessors(self))
             .map_err(SpawnError::WeighsOtherMessages)?;
         let id = self.next_id();
-        let path = options.name.as_ref().map(|name| format!("/{name}").into());
+        let path = options.name.as_deref().map(path_of);
         let cell = self.cell(id, path, Queue::new(queue), command::START);
         if let Some(name) = options.name {
             let reference = ActorRef { cell: cell.clone() };
@@ -443,5 +443,16 @@ fn accessors<M>(system: &System) -> Accessors<Envelope<M>> {
         now: || tokio::time::Instant::now().into_std(),
         criticality_of: |envelope| envelope.criticality(),
         mark_discarded: |envelope, reason| envelope.mark_discarded(reason),
+    }
+}
+
+/// Returns the path of a named actor. A name such as `#7` gets another `#`, because `/#7` is the path
+/// of an unnamed actor.
+fn path_of(name: &str) -> Arc<str> {
+    let number = name.trim_start_matches('#');
+    if name.starts_with('#') && number.parse::<u64>().is_ok() {
+        format!("/#{name}").into()
+    } else {
+        format!("/{name}").into()
     }
 }
