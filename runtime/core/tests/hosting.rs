@@ -8,7 +8,7 @@ use std::{
 };
 
 use crate::common::{Events, Log, Msg, Puppet, describe, events, life, soon, system};
-use futures_util::poll;
+use futures_util::{FutureExt, poll};
 use tokio::{
     runtime::Handle,
     sync::{
@@ -566,4 +566,38 @@ async fn release_that_follows_a_pending_start_drops_the_factory_after_the_exit()
 
     hosted.handle.stop(false);
     assert_eq!(soon(is_dropped.recv()).await, None);
+}
+
+#[tokio::test(start_paused = true)]
+async fn killed_incarnation_takes_no_further_message() {
+    let observer = Arc::new(RestartsAtOnce::default());
+    let (actor, handle) = runner(HostSpec::new("/runner"), observer.clone());
+    observer.0.set(handle).unwrap();
+
+    let kill: Run = Box::new(|cx| cx.myself().kill());
+    actor.try_tell(kill).unwrap();
+    assert!(read(&actor, |cx| cx.incarnation() == 2).await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 3)]
+async fn task_of_an_abandoned_handler_does_not_delay_later_exits() {
+    let budget = HandlerBudget::give_up(Duration::from_millis(200));
+    let spec = HostSpec::new("/runner").budget(budget, Location::caller());
+    let (observer, mut lives) = events();
+    let (actor, handle) = runner(spec, observer);
+
+    // The new task can run only on the thread that the handler then blocks.
+    let (_release, released) = std::sync::mpsc::channel::<()>();
+    let hang: Run = Box::new(move |cx| {
+        cx.spawn(async {}).now_or_never().unwrap();
+        let _ = released.recv();
+    });
+    actor.try_tell(hang).unwrap();
+    while !matches!(soon(lives.recv()).await, Some(Life::Exited { .. })) {}
+    handle.mark(AddressState::Restarting);
+    handle.start();
+    assert_eq!(life(&soon(lives.recv()).await.unwrap()), "started 2");
+
+    actor.stop();
+    assert_eq!(life(&soon(lives.recv()).await.unwrap()), "exited 2: normal");
 }

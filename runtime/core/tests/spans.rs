@@ -30,6 +30,8 @@ enum Job {
     Relay(ActorRef<Job>, Reply<String>),
     /// Tells itself this many more times.
     Chain(u32, oneshot::Sender<String>),
+    /// Replies from the handler of a task's result.
+    Pipe(Reply<String>),
     Panic(#[allow(dead_code)] Reply<()>),
 }
 
@@ -46,6 +48,7 @@ impl Actor for Witness {
             }
             Job::Chain(0, done) => done.send(spans()).unwrap(),
             Job::Chain(left, done) => cx.myself().try_tell(Job::Chain(left - 1, done))?,
+            Job::Pipe(reply) => cx.pipe(async {}, |()| Job::Spans(reply)).await,
             Job::Panic(_) => panic!("told to"),
         }
         Ok(())
@@ -126,4 +129,12 @@ async fn observed_actor_handles_a_message_from_the_span_of_another_subscriber() 
     };
     let spans = request.with_subscriber(Registry::default()).await;
     assert_eq!(spans.unwrap(), "handle");
+}
+
+#[tokio::test(start_paused = true)]
+async fn result_of_a_task_is_handled_in_the_span_of_its_request() {
+    let _subscriber = subscribe(Registry::default());
+    let witness = system().spawn(Witness);
+    let asking = witness.ask(Job::Pipe).instrument(info_span!("request"));
+    assert_eq!(asking.await.unwrap(), "request");
 }

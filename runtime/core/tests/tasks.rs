@@ -36,6 +36,8 @@ enum Msg {
     Panicked(String),
     /// Replies with the context that a task inherits, and the context of its result message.
     Inherited(Reply<[Option<MessageContext>; 2]>),
+    /// The same for blocking work.
+    InheritedBlocking(Reply<[Option<MessageContext>; 2]>),
     GiveInherited(Option<MessageContext>, Reply<[Option<MessageContext>; 2]>),
     Fail,
     /// Starts a task whose result is the next `Poll`, and then works for 5 ms.
@@ -107,6 +109,10 @@ impl Actor for Worker {
                 };
                 cx.pipe(work, |context| Msg::GiveInherited(context, reply))
                     .await;
+            }
+            Msg::InheritedBlocking(reply) => {
+                let message = |context| Msg::GiveInherited(context, reply);
+                cx.pipe_blocking(MessageContext::inherited, message).await;
             }
             Msg::GiveInherited(context, reply) => reply.send([context, cx.message().cloned()]),
             Msg::Poll => {
@@ -418,4 +424,37 @@ async fn endless_task_results_do_not_starve_the_mailbox() {
         assert!(asked.is_ok(), "{pollers} pollers: {asked:?}");
         worker.stop();
     }
+}
+
+#[tokio::test]
+async fn blocking_work_inherits_the_context() {
+    let (worker, _) = worker(8);
+    let context = MessageContext::new().with_criticality(Criticality::Critical);
+    let asking = worker.ask(Msg::InheritedBlocking).context(context);
+    let [of_work, _] = asking.await.unwrap();
+    assert_eq!(of_work.unwrap().criticality(), Criticality::Critical);
+}
+
+#[tokio::test(start_paused = true)]
+async fn task_that_panics_during_the_cleanup_fails_the_actor() {
+    struct SlowCleanup;
+
+    impl Actor for SlowCleanup {
+        type Msg = ();
+        type Error = Failure;
+
+        async fn handle(&mut self, (): (), cx: &mut Context<Self>) -> Result<(), Failure> {
+            cx.stop();
+            Ok(())
+        }
+
+        async fn stopped(&mut self, _: &ExitReason, cx: &mut Context<Self>) {
+            cx.spawn(async { panic!("on purpose") }).await;
+            sleep(SECOND).await;
+        }
+    }
+
+    let actor = System::new("test").spawn(SlowCleanup);
+    actor.tell(()).await.unwrap();
+    assert!(matches!(actor.closed().await, ExitReason::Failed(_)));
 }

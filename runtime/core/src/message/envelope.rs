@@ -326,7 +326,8 @@ impl MessageContext {
             && self.criticality == Criticality::Default
             && self.attempt == 0
             && self.request_id.is_none()
-            && self.trace_parent.is_none();
+            && self.trace_parent.is_none()
+            && self.span().is_none();
         (!is_bare).then(|| Arc::new((*self).clone()))
     }
 

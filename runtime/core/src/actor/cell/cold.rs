@@ -407,6 +407,17 @@ impl Core {
         tasks
     }
 
+    /// Stops counting the tasks of an abandoned incarnation. One of them may be scheduled on the
+    /// blocked thread, where it cannot even be aborted.
+    pub(super) fn forget_tasks(&self) {
+        let mut cold = self.make_cold();
+        if let Some(tasks) = &mut cold.colder().tasks {
+            let fresh = Arc::<Tasks>::default();
+            fresh.set_max(tasks.max());
+            *tasks = fresh;
+        }
+    }
+
     /// Returns the task set if any task is running.
     #[inline]
     pub(crate) fn running_tasks(&self) -> Option<Arc<Tasks>> {

@@ -257,11 +257,14 @@ where
 
             actor.stopped(&reason, cx).await;
 
-            if reason.is_orderly()
-                && let Some(tasks) = cell.core.running_tasks()
-                && let Some(failure) = Box::pin(finish(cx.cell.clone(), tasks)).await
-            {
-                reason = ExitReason::Failed(failure);
+            if reason.is_orderly() {
+                let failure = match cell.core.running_tasks() {
+                    Some(tasks) => Box::pin(finish(cx.cell.clone(), tasks)).await,
+                    None => cell.core.take_failure(),
+                };
+                if let Some(failure) = failure {
+                    reason = ExitReason::Failed(failure);
+                }
             }
         };
         match Guarded::new(cell, stopping).await {

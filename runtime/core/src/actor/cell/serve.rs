@@ -81,6 +81,11 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     continue;
                 }
 
+                Next::AwaitKill => {
+                    YieldNow::default().await;
+                    continue;
+                }
+
                 // Discarding takes time as well, so it counts.
                 Next::PassOver => {
                     budget.begin_message();
@@ -148,6 +153,8 @@ enum Next {
     PassOver,
     /// Wait for the tasks before a renewal.
     Pause,
+    /// Yield without taking another message. The guard executes the kill at the next poll.
+    AwaitKill,
     Park,
     End,
 }
@@ -165,6 +172,7 @@ fn take_next<A: Actor, W: Watch>(
     // `DRAIN` is not in this mask, because it only matters once the queue is empty.
     const RARE: u32 = command::STOP
         | command::SHUTDOWN
+        | command::KILL
         | command::REPLAY
         | command::FAIL
         | command::INJECT
@@ -229,6 +237,9 @@ fn is_drained<M>(cell: &Cell<M>) -> bool {
 #[cold]
 fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<Next> {
     let core = &cell.core;
+    if commands & command::KILL != 0 {
+        return Some(Next::AwaitKill);
+    }
     if commands & command::FAIL != 0 {
         if core.is_to_fail() {
             return Some(Next::End);

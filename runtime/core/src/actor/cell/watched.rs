@@ -106,7 +106,9 @@ where
         let incarnation = core.incarnation();
         core.no_longer_runs();
         core.set_last_exit(incarnation, ExitReason::Hung);
+        core.forget_tasks();
         self.cell.settle_stash(&ExitReason::Hung);
+        core.complete_shutdown();
 
         let runtime = self.runtime.clone();
         let cell = self.cell.clone();

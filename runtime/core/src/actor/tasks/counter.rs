@@ -54,7 +54,7 @@ impl Tasks {
         self.max.load(Ordering::Relaxed)
     }
 
-    pub(super) fn set_max(&self, max: usize) {
+    pub(crate) fn set_max(&self, max: usize) {
         self.max.store(max, Ordering::Relaxed);
     }
 

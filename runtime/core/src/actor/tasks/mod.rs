@@ -8,7 +8,8 @@
 //! - A result is handled before queued messages and needs no mailbox capacity. A full mailbox
 //!   therefore neither delays nor loses a result.
 //! - Tasks end with their incarnation. An orderly exit waits for them. After a failure they are
-//!   dropped, and the next incarnation starts when they are gone.
+//!   dropped, and the next incarnation starts when they are gone. Only the tasks of an incarnation
+//!   that the watchdog has abandoned are not waited for.
 //! - Their asks inherit the same context as the handler's asks.
 //!
 //! Results are delivered through the same queue as [unstashed](crate::patterns::stash) messages.
@@ -143,10 +144,16 @@ impl<A: Actor> Context<A> {
         // Hold the slot while the work blocks, even if its task has been dropped.
         let taken = place.clone();
         let waiter = place.tasks().next_waiter(self.cell.address());
+        let context = self.message.as_ref().map(MessageContext::inherited_context);
         let blocking = move || {
             let _taken = taken;
+            if let Some(context) = &context {
+                scope::inherit(context);
+            }
             // Only this thread knows the location of a panic.
-            contain(|| scope::in_task(waiter, scope::Probe::No, work))
+            let output = contain(|| scope::in_task(waiter, scope::Probe::No, work));
+            scope::inherit_nothing();
+            output
         };
         let is_detached = self.cell.core.may_be_abandoned() && !env::is_simulated();
         let work = async move {

@@ -37,7 +37,7 @@ pub(crate) use thread::{WatchTarget, Watchdog};
 
 /// How long one handler of an actor may take, in real time, and what happens if it takes longer.
 ///
-/// Detection can be late by a quarter of the limit, or a millisecond if that is more.
+/// Detection can be late by half of the limit, or two milliseconds if that is more.
 ///
 #[doc = include_str!("../../../docs/watchdog.md")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
