@@ -5,9 +5,9 @@ use std::mem;
 
 use proc_macro2::{TokenStream, TokenTree};
 use syn::{
-    Expr, ExprPath, GenericArgument, GenericParam, Generics, Ident, Lifetime, Macro, Path,
-    PathArguments, PredicateType, QSelf, ReturnType, TraitBound, Type, TypeBareFn, TypeImplTrait,
-    TypeInfer, TypeParam, TypeParamBound, TypePath, TypeReference, WherePredicate,
+    AssocType, Expr, ExprPath, GenericArgument, GenericParam, Generics, Ident, Lifetime, Macro,
+    Path, PathArguments, PredicateType, QSelf, ReturnType, TraitBound, Type, TypeBareFn,
+    TypeImplTrait, TypeInfer, TypeParam, TypeParamBound, TypePath, TypeReference, WherePredicate,
     punctuated::Punctuated,
     visit::{self, Visit},
     visit_mut::{self, VisitMut},
@@ -247,13 +247,29 @@ pub(crate) fn generics_of<'a>(
         .map(|param| &param.ident)
         .collect();
     let is_out_of_scope = |mentions: Mentions| {
-        let Mentions { names, projected } = mentions;
+        let Mentions {
+            names, projected, ..
+        } = mentions;
         names
             .iter()
             .any(|name| name == "Self" || unused.contains(&name))
             || projected.iter().any(|name| undefined.contains(&name))
     };
     let is_kept = |bound: &mut TypeParamBound| {
+        // A type that uses `I::Item` needs `I: Iterator`, even if `Item = T` is out of scope.
+        if let TypeParamBound::Trait(TraitBound { path, .. }) = bound
+            && let Some(last) = path.segments.last_mut()
+            && let PathArguments::AngleBracketed(list) = &mut last.arguments
+        {
+            for argument in &mut list.args {
+                if let GenericArgument::AssocType(AssocType { ident, ty, .. }) = argument
+                    && in_types.associated.contains(ident)
+                    && is_out_of_scope(Mentions::of(|it| it.visit_type(ty)))
+                {
+                    *argument = syn::parse_quote!(#ident: ::core::marker::Send + 'static);
+                }
+            }
+        }
         !is_out_of_scope(Mentions::of(|it| it.visit_type_param_bound(bound)))
     };
 
@@ -292,6 +308,8 @@ struct Mentions {
     names: Vec<Ident>,
     /// The `I` of `I::Item` and of `<I as Iterator>::Item`.
     projected: Vec<Ident>,
+    /// The `Item` of both.
+    associated: Vec<Ident>,
 }
 
 impl Mentions {
@@ -317,8 +335,9 @@ impl Visit<'_> for Mentions {
     fn visit_path(&mut self, path: &Path) {
         if let (None, Some(first)) = (path.leading_colon, path.segments.first()) {
             self.names.push(first.ident.clone());
-            if path.segments.len() > 1 {
+            if let Some(second) = path.segments.get(1) {
                 self.projected.push(first.ident.clone());
+                self.associated.push(second.ident.clone());
             }
         }
         visit::visit_path(self, path);

@@ -680,6 +680,20 @@ mod unusual_signatures {
         }
     }
 
+    pub(crate) trait Labelled {}
+
+    impl Labelled for std::ops::Range<u8> {}
+
+    pub(crate) struct LabelledSource<I>(pub(crate) I);
+
+    #[treewarden::actor]
+    impl<I: Iterator<Item = T> + Labelled + Send + 'static, T: Send + 'static> LabelledSource<I> {
+        #[ask]
+        pub(crate) fn pull(&mut self) -> Option<I::Item> {
+            self.0.next()
+        }
+    }
+
     pub(crate) struct Qualified<I>(pub(crate) I);
 
     #[treewarden::actor]
@@ -743,6 +757,8 @@ async fn only_the_types_in_a_message_shape_the_client() {
     let system = System::new("test");
     let source = SourceClient::from(system.spawn(Source('a'.to_uppercase())));
     assert_eq!(source.pull().await, Ok(Some('A')));
+    let labelled = LabelledSourceClient::from(system.spawn(LabelledSource(1..3)));
+    assert_eq!(labelled.pull().await, Ok(Some(1)));
     let qualified = QualifiedClient::from(system.spawn(Qualified(5..9)));
     assert_eq!(qualified.pull().await, Ok(Some(5)));
     let printer: PrinterClient<_> = system.spawn(Printer(PhantomData)).into();

@@ -212,10 +212,11 @@ fn parameters(
             Some(field(index, options, &input, entity, errors))
         };
 
-        // The macro cannot evaluate `cfg`. A conditional parameter may be an alternative to an
-        // earlier one of the same name, so it is not checked for duplicates.
-        let is_conditional = input.attrs.iter().any(|a| a.path().is_ident("cfg"));
-        for other in parameters.iter().filter(|_| !is_conditional) {
+        // The macro cannot evaluate `cfg`, so two conditional parameters may be alternatives.
+        let is_conditional = |all: &[Attribute]| all.iter().any(|one| one.path().is_ident("cfg"));
+        let is_alternative =
+            |other: &Parameter| is_conditional(&input.attrs) && is_conditional(&other.attributes);
+        for other in parameters.iter().filter(|other| !is_alternative(other)) {
             match (&other.field, &field) {
                 (None, None) => errors.at(&input, "the context is taken twice: remove one"),
                 (Some(other), Some(field)) => {
@@ -321,5 +322,26 @@ impl Visit<'_> for Encodable<'_> {
         let what = "arguments and replies are decoded, so they need a concrete type; a command \
             that waits is an `async fn`";
         self.0.at(ty, what);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use syn::parse_quote;
+
+    use super::*;
+
+    #[test]
+    fn arguments_share_a_name_only_if_both_are_conditional() {
+        let is_accepted = |mut method: ImplItemFn| {
+            let is_event_sourced = false;
+            take(&mut method, &parse_quote!(Cart), is_event_sourced).is_ok()
+        };
+        assert!(!is_accepted(parse_quote!(
+            pub fn add(&self, x: u8, #[cfg(all())] _x: u8) {}
+        )));
+        assert!(is_accepted(parse_quote!(
+            pub fn add(&self, #[cfg(test)] x: u8, #[cfg(not(test))] _x: u8) {}
+        )));
     }
 }
