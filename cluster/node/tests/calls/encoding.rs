@@ -30,6 +30,15 @@ enum Sample {
     },
     Plain(u128, f64, String, BTreeMap<(u8, char), ()>),
     Optional(Option<Value>),
+    Offer {
+        #[serde(flatten)]
+        price: Option<Price>,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Price {
+    amount: u128,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -114,6 +123,19 @@ async fn derived_messages_and_replies_carry_ordinary_serde_types() {
         let echo = soon(mirror.ask(|reply| Echo(sample.clone(), reply))).await;
         assert!(echo.unwrap() == sample);
     }
+}
+
+#[tokio::test]
+async fn flattened_value_is_checked_after_one_that_was_empty() {
+    let node = start("a", &[]).await;
+    let mirror = mirror::<Echo>(&node);
+    let offer = |price| Sample::Offer { price }.into();
+
+    // The receiver would get `None`, because `flatten` cannot decode a `u128`.
+    let price = Some(Price { amount: 5 });
+    assert!(mirror.tell(offer(price.clone())).await.is_err());
+    mirror.tell(offer(None)).await.unwrap();
+    assert!(mirror.tell(offer(price)).await.is_err());
 }
 
 #[tokio::test]

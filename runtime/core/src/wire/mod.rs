@@ -16,6 +16,7 @@ mod site;
 use std::{
     any::type_name,
     cell::{Cell, RefCell},
+    panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
     sync::Arc,
 };
 
@@ -284,7 +285,17 @@ fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
     let site = Site::current();
     let send_back = move |answer: Result<T, AskError>| {
         let _site = site.enter();
-        match answer.map(|answer| encode(&answer)) {
+
+        // A panic of the user's encoder fails the actor, and must not leave the asker waiting.
+        let encoding = AssertUnwindSafe(|| answer.map(|answer| encode(&answer)));
+        let encoded = match catch_unwind(encoding) {
+            Ok(encoded) => encoded,
+            Err(payload) => {
+                source(Err(AskError::NoReply));
+                resume_unwind(payload);
+            }
+        };
+        match encoded {
             Ok(Ok(bytes)) => source(Ok(bytes)),
             Err(error) => source(Err(error)),
             Ok(Err(error)) => {
@@ -366,6 +377,34 @@ mod tests {
             ask(|message| scope::discarding(AskError::Dead, || drop(message))),
             Err(AskError::Dead)
         );
+    }
+
+    #[test]
+    fn answer_whose_encoder_panics_comes_back_as_an_error() {
+        #[derive(Deserialize)]
+        struct Panics;
+
+        impl Serialize for Panics {
+            fn serialize<S: serde::Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
+                panic!("on purpose");
+            }
+        }
+
+        // A link's source reports nothing if it is dropped.
+        struct Recording(Arc<Mutex<Option<AskError>>>);
+
+        impl Import for Recording {
+            fn import(&self, _: u64) -> ReplySource {
+                let error = self.0.clone();
+                Box::new(move |answer| *error.locked() = answer.err())
+            }
+        }
+
+        let error = Arc::default();
+        let import = || postcard::from_bytes::<Reply<Panics>>(&[0]).unwrap();
+        let reply = receive(Arc::new(Recording(Arc::clone(&error))), import);
+        assert!(catch_unwind(AssertUnwindSafe(|| reply.send(Panics))).is_err());
+        assert_eq!(*error.locked(), Some(AskError::NoReply));
     }
 
     #[test]

@@ -22,6 +22,10 @@ thread_local! {
 pub(super) struct Key(usize);
 
 impl Key {
+    /// Stands for any struct with a flattened field, and is never proven. The decoder of such a struct
+    /// accepts any value, but shows that only if the flattened part is not empty.
+    pub(super) const FLATTENED: Self = Self(1);
+
     /// Returns the key of a type, or `None` for a primitive such as `u8` or `&str`, which is always
     /// proven. A `TypeId` exists only for `'static` types, so the key is the address of the name.
     /// The compiler may emit several copies of a name, each of which then gets one trial.
@@ -65,7 +69,9 @@ impl Key {
     }
 
     pub(super) fn prove(self) {
-        PROVEN.with(|slots| self.slot(slots).set(self.0));
+        if self != Self::FLATTENED {
+            PROVEN.with(|slots| self.slot(slots).set(self.0));
+        }
     }
 
     /// Returns the slot that has this key, or else a free one, or else the first one.

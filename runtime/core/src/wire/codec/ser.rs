@@ -7,7 +7,7 @@ use serde::ser::{
     SerializeTuple, SerializeTupleStruct, SerializeTupleVariant, Serializer,
 };
 
-use super::Limited;
+use super::{Limited, proven::Key};
 
 impl<T: Serialize + ?Sized> Serialize for Limited<'_, &T> {
     #[inline]
@@ -156,9 +156,20 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
             .serialize_newtype_variant(name, index, variant, &depth.limit(value))
     }
 
+    type SerializeMap = Limited<'g, S::SerializeMap>;
+
+    /// Serde writes a struct with a flattened field as a map of unknown length.
+    #[inline]
+    fn serialize_map(self, len: Option<usize>) -> Result<Self::SerializeMap, S::Error> {
+        if len.is_none() {
+            self.depth.guard.look_up(Key::FLATTENED);
+        }
+        let depth = self.depth.enter(S::Error::custom)?;
+        Ok(depth.limit(self.inner.serialize_map(len)?))
+    }
+
     forward_containers! {
         serialize_seq(len: Option<usize>) -> SerializeSeq;
-        serialize_map(len: Option<usize>) -> SerializeMap;
         serialize_tuple(len: usize) -> SerializeTuple;
         serialize_tuple_struct(name: Name, len: usize) -> SerializeTupleStruct named name;
         serialize_struct(name: Name, len: usize) -> SerializeStruct named name;
