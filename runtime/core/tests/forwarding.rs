@@ -109,7 +109,7 @@ async fn reply_in_the_error_of_a_failed_handler_ends_its_ask() {
 fn failure_drops_the_message_that_an_error_returns() {
     use std::sync::Arc;
 
-    use treewarden_runtime::{BlockingTellError, TellError, RouteError, PushError};
+    use treewarden_runtime::{BlockingTellError, PushError, RouteError, TellError};
 
     let message = Arc::new(());
     let failures = [

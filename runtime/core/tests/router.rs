@@ -885,3 +885,29 @@ async fn keys_spread_over_workers_of_several_systems_with_one_path() {
     }
     assert!(shares.iter().all(|&share| share > 70), "{shares:?}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn broadcast_that_is_dropped_after_one_poll_reaches_idle_workers() {
+    let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+    pool.add(Duration::ZERO, Mailbox::unbounded());
+    settle().await;
+
+    for _ in 0..1000 {
+        futures_util::FutureExt::now_or_never(pool.router.broadcast(Msg::Count));
+    }
+    tokio::time::sleep(SECOND).await;
+    assert_eq!(pool.handled[0].load(Ordering::SeqCst), 1000);
+}
+
+#[tokio::test(start_paused = true)]
+async fn message_that_a_worker_sheds_is_counted_once() {
+    let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+    let mailbox = Mailbox::bounded(1).shed(treewarden_runtime::Shedding::codel());
+    pool.add(Duration::ZERO, mailbox);
+    settle().await;
+
+    pool.router.try_tell(Msg::Count).unwrap();
+    assert!(pool.router.tell(Msg::Count).await.is_err());
+    assert_eq!(pool.router.broadcast(Msg::Count).await.missed, 1);
+    assert_eq!(pool.workers[0].mailbox_load().refused.total(), 2);
+}

@@ -374,3 +374,13 @@ async fn always_ready_stream_yields_to_other_tasks() {
     pool.kill();
     pool.closed().await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn panic_of_the_mailbox_for_an_item_fails_the_actor() {
+    let key = |message: &Msg| assert!(!matches!(message, Msg::Item(2)), "on purpose");
+    let options = SpawnOptions::new().mailbox(Mailbox::default().fair_by(key));
+    let pool = System::new("test").spawn_with(options, Pool::new(&Log::default()));
+    let pool = pool.unwrap();
+    pool.tell(attach(stream::iter(1..=3))).await.unwrap();
+    assert!(!crate::common::soon(pool.closed()).await.is_orderly());
+}

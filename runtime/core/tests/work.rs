@@ -748,3 +748,35 @@ async fn worker_handles_its_other_messages_between_two_items() {
         assert_eq!(queue.counts().done, 1, "{mailbox:?}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn pull_functions_of_many_workers_may_panic_for_one_item() {
+    struct Fussy(WorkQueue<Job>);
+
+    impl Actor for Fussy {
+        type Msg = ();
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            // Unlike `panic!`, this prints nothing.
+            let refuse = |_work| std::panic::resume_unwind(Box::new("on purpose"));
+            self.0.pull(cx, refuse);
+            Ok(())
+        }
+
+        async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
+            Ok(())
+        }
+    }
+
+    let system = system();
+    let queue = WorkQueue::new(1);
+    let spawn = |_| system.spawn(Fussy(queue.clone()));
+    let workers: Vec<_> = (0..3000).map(spawn).collect();
+    sleep(SECOND).await;
+
+    queue.push(Job::Note(1)).await.unwrap();
+    sleep(SECOND).await;
+    assert!(workers.iter().all(ActorRef::is_gone));
+    assert_eq!(queue.counts().waiting, 1);
+}

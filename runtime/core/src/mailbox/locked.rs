@@ -377,6 +377,10 @@ impl<T> Locked<T> {
         lock(&self.state).queue.len()
     }
 
+    pub(super) fn sheds_load(&self) -> bool {
+        matches!(self.policy, Policy::Shed(_) | Policy::Fair)
+    }
+
     pub(super) fn serves_reserved_first(&self) -> bool {
         match lock(&self.state).queue {
             QueueDiscipline::Arrival(_) | QueueDiscipline::Codel(_) => false,

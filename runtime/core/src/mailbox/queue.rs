@@ -289,6 +289,11 @@ impl<T> Queue<T> {
         }
     }
 
+    /// Returns whether this is a shedding or fair queue, at which no sender waits.
+    pub(crate) fn sheds_load(&self) -> bool {
+        matches!(&self.kind, Kind::Locked(locked) if locked.sheds_load())
+    }
+
     /// Whether nothing is queued. It can have changed when this returns.
     pub(crate) fn is_empty(&self) -> bool {
         self.len() == 0

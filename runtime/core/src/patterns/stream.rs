@@ -7,7 +7,7 @@
 use std::fmt;
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll};
 
@@ -175,8 +175,25 @@ async fn flow<M, S>(
             break message;
         }
 
+        // The mailbox runs the user's functions for a key and a weight.
+        let told = {
+            let mut telling = pin!(tell_item(to, message, &items));
+            poll_fn(|cx| match panics::contain(|| telling.as_mut().poll(cx)) {
+                Ok(polled) => polled.map(Ok),
+                Err(panic) => Poll::Ready(Err(panic)),
+            })
+            .await
+        };
+        let told = match told {
+            Ok(told) => told,
+            Err(panic) => {
+                let place = "a function of the mailbox";
+                return to.cell.fail_by_panic(attached.incarnation(), place, &panic);
+            }
+        };
+
         // A full mailbox loses one item. A stopped actor ends the stream.
-        if let Err(error) = tell_item(to, message, &items).await
+        if let Err(error) = told
             && discard(to, error) != DeadLetterReason::DroppedNewest
         {
             return;

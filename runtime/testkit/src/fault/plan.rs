@@ -69,7 +69,7 @@ pub struct Injected {
 /// The faults to inject into the messages of an actor, and a record of those that were injected.
 ///
 /// Clones share the plan, and so do the incarnations of an actor. Messages are therefore counted
-/// per address, and a restarted actor does not crash on the same message number again.
+/// per plan, and a restarted actor does not crash on the same message number again.
 /// [`injected`](Self::injected) lists every message that the plan removes.
 ///
 /// ```

@@ -149,6 +149,8 @@ impl TreeSnapshot {
             write!(f, ", {} restart{s}", self.restarts)?;
         }
         if let Some(last) = self.last_exits.last() {
+            // A line break, as in the panic of `assert_eq!`, would break the drawing.
+            let last = last.to_string().replace(['\r', '\n'], " ");
             match self.since_last_exit {
                 Some(ago) => write!(f, ", last exit {} s ago: {last}", ago.as_secs())?,
                 None => write!(f, ", last exit: {last}")?,
@@ -196,6 +198,13 @@ mod tests {
             children,
             ..TreeSnapshot::new(path, "actor", "running")
         }
+    }
+
+    #[test]
+    fn exit_reason_with_several_lines_is_drawn_on_one() {
+        let mut failed = node("/a", vec![]);
+        failed.last_exits = vec![ExitReason::Failed(crate::Failure::msg("one\ntwo"))];
+        assert_eq!(failed.to_string().lines().count(), 1);
     }
 
     #[test]

@@ -316,6 +316,9 @@ impl<M: Send + 'static> Router<M> {
     /// Sends `message` to the worker that `key` belongs to, and waits if that worker is full. While
     /// that worker is not eligible, the key belongs to another one.
     ///
+    /// The messages of a key stay in order if each tell is awaited before the next. Concurrent tells,
+    /// as in `join_all`, have no order.
+    ///
     /// # Errors
     ///
     /// See [`RouteError`]; the message is returned.

@@ -164,7 +164,10 @@ fn at_random(random: u64, but: Option<usize>, candidates: &impl Candidates) -> O
     }
     let eligible = (0..count).filter(may).count();
     let place = within(mix(random), eligible)?;
-    (0..count).filter(may).nth(place)
+
+    // Another thread may have ejected a candidate since the count.
+    let chosen = (0..count).filter(may).nth(place);
+    chosen.or_else(|| (0..count).find(may))
 }
 
 /// `random` as a number below `count`.

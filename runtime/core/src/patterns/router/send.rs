@@ -87,6 +87,9 @@ pub async fn tell<R: Routes>(
         let first_choice = match queue(router, key, &targets, &mut unreachable, message) {
             Tried::Queued => return Ok(()),
             Tried::Failed(error) => return Err(error),
+            Tried::Full(first_choice, unsent) if targets[first_choice].sheds_load() => {
+                return Err(Unrouted::Full(unsent));
+            }
             Tried::Full(first_choice, unsent) => {
                 message = unsent;
                 &targets[first_choice]
@@ -250,7 +253,6 @@ where
     R: Routes,
     MessageOf<R>: Clone,
 {
-    coop::cooperate(1).await;
     let targets = router.targets();
     let mut counts = Broadcast::default();
     let mut full = Vec::new();
@@ -259,10 +261,13 @@ where
         tier: Tier::of(&targets),
         message,
     };
+    coop::cooperate(1).await;
     while let Some(target) = pass.unvisited.next() {
         match pass.offer(target) {
             Some(Ok(())) => counts.told += 1,
-            Some(Err(Refusal::Full(unsent))) => full.push(((), target.tell(unsent))),
+            Some(Err(Refusal::Full(unsent))) if !target.sheds_load() => {
+                full.push(((), target.tell(unsent)));
+            }
             Some(Err(_)) | None => counts.missed += 1,
         }
         if ends_slice(targets.len() - pass.unvisited.len(), targets.len()) {

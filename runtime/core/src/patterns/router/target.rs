@@ -58,6 +58,12 @@ pub trait Target: Send + Sync + 'static {
     fn is_handling(&self) -> bool {
         false
     }
+    /// Returns whether the target counts a message that finds it full as shed, and lets no sender
+    /// wait. A second offer would count the message again.
+    #[doc(hidden)]
+    fn sheds_load(&self) -> bool {
+        false
+    }
 
     /// Queues a message without waiting.
     ///

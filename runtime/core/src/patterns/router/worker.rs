@@ -91,6 +91,10 @@ impl<M: Send + 'static> Target for Worker<M> {
         self.reference.is_current()
     }
 
+    fn sheds_load(&self) -> bool {
+        self.reference.cell.queue.sheds_load()
+    }
+
     fn queued(&self) -> Option<usize> {
         Some(self.reference.queue_depth())
     }

@@ -142,6 +142,19 @@ impl<T> State<T> {
     }
 }
 
+thread_local! {
+    /// The address of the queue whose items this thread is delivering, or 0.
+    static GIVING_OUT: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
+}
+
+struct RestoreGivingOut(usize);
+
+impl Drop for RestoreGivingOut {
+    fn drop(&mut self) {
+        GIVING_OUT.set(self.0);
+    }
+}
+
 /// How a producer's wait for capacity ends.
 enum Admission {
     Room,
@@ -475,6 +488,14 @@ impl<T: Send + 'static> Inner<T> {
 
     /// Delivers queued items to waiting actors, and wakes a task if items remain.
     fn give_out(self: &Arc<Self>) {
+        // A pull function that drops its item, as in a panic, returns here. The outer call continues
+        // with the next worker, because the recursion could be as deep as there are workers.
+        let address = Arc::as_ptr(self).addr();
+        if GIVING_OUT.get() == address {
+            return self.available.notify_one();
+        }
+        let _outer = RestoreGivingOut(GIVING_OUT.replace(address));
+
         loop {
             let mut state = self.state.locked();
             let Some(first) = state.items.front() else {
@@ -491,7 +512,7 @@ impl<T: Send + 'static> Inner<T> {
             };
             let work = Work::new(item, self.clone(), Some(worker));
 
-            // Dropping the work would call this function again, once for each draining worker.
+            // A worker that takes no more messages has not begun the item.
             if let Err(mut work) = pull.deliver(work) {
                 let item = work.take_item();
                 self.release(|state| state.items.push_front(item));
