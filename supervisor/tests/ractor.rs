@@ -311,3 +311,59 @@ async fn busy_descendant_gets_the_shutdown_time_of_a_change() {
     assert_eq!(world.tree.inspect().children[0].last_exits.len(), 1);
     assert!(world.tree.shutdown().await.is_clean());
 }
+
+/// Drains the actors below it when it stops.
+struct Parent;
+
+#[ractor::actor(message = Msg, state = (), arguments = ())]
+impl Parent {
+    async fn pre_start(&self, _: ActorRef<Msg>, _arguments: ()) -> Result<(), ActorProcessingErr> {
+        Ok(())
+    }
+
+    async fn post_stop(
+        &self,
+        myself: ActorRef<Msg>,
+        _state: &mut (),
+    ) -> Result<(), ActorProcessingErr> {
+        myself.get_cell().drain_children_and_wait(None).await;
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn descendant_that_drains_is_killed_at_the_deadline() {
+    let with_worker = |lines: Lines, parent| async move {
+        let (top, _) = Parent::spawn_linked(None, Parent, (), parent).await?;
+        let name = Some("worker".into());
+        Puppet::spawn_linked(name, Puppet, (lines, false), top.get_cell()).await?;
+        Ok(top)
+    };
+    let mut world = World::spawning(|child| child, with_worker).await;
+    let worker = ractor::registry::where_is("worker").unwrap();
+    worker.send_message("hang".to_owned()).unwrap();
+    assert_eq!(world.next().await, "hanging");
+
+    let began = tokio::time::Instant::now();
+    world.tree.terminate_child("puppet").await.unwrap();
+    assert_eq!(began.elapsed(), Duration::from_secs(5));
+    world.tree.restart_child("puppet").await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn hanging_actor_is_killed_after_the_failure_of_its_helper() {
+    let with_helper = |lines: Lines, parent: ActorCell| async move {
+        let helper = Some("assistant".into());
+        Puppet::spawn_linked(helper, Puppet, (lines.clone(), false), parent.clone()).await?;
+        linked(lines, parent).await
+    };
+    let mut world = World::spawning(|child| child, with_helper).await;
+    assert_eq!(world.next().await, "started");
+    world.tell("hang");
+    assert_eq!(world.next().await, "hanging");
+
+    let helper = ractor::registry::where_is("assistant").unwrap();
+    helper.send_message("fail".to_owned()).unwrap();
+    assert_eq!(world.next().await, "started");
+    assert!(world.last_exit().unwrap().to_string().contains("no luck"));
+}

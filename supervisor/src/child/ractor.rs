@@ -16,9 +16,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use ::ractor::{Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, SupervisionEvent};
+use ::ractor::{
+    Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, ActorStatus, SupervisionEvent,
+};
 use tokio::sync::{mpsc, watch};
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
+use treewarden_base::duration::capped;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure};
@@ -125,6 +128,13 @@ struct Terms {
     descendants_max: Arc<Mutex<Duration>>,
 }
 
+impl Terms {
+    /// Returns the deadline of an exit that begins now, and that the supervisor does not time.
+    fn deadline(&self) -> Instant {
+        Instant::now() + capped(*self.descendants_max.locked())
+    }
+}
+
 /// Runs one incarnation until it exits, and returns the reason.
 async fn run(
     factory: &Mutex<RactorFactory>,
@@ -152,7 +162,7 @@ async fn run(
                 news,
                 descendants: &mut descendants,
             };
-            running.supervise(commands, &terms.drain).await
+            running.supervise(&mut commands, &terms).await
         }
         Err(reason) => reason,
     };
@@ -161,8 +171,17 @@ async fn run(
     descendants.add_below(&sentinel);
     sentinel.kill();
     ended(&sentinel).await;
-    let time_max = *terms.descendants_max.locked();
-    if timeout(time_max, descendants.ended()).await.is_err() {
+    let deadline = terms.deadline();
+    tokio::select! {
+        biased;
+        () = descendants.ended() => return reason,
+        _ = next_command(&mut commands, ChildCommand::Stop) => {}
+        () = sleep_until(deadline) => {}
+    }
+
+    // A killed actor ends at its next await, so it needs a moment even after the deadline.
+    let _ = timeout(DESCENDANTS_MAX, descendants.kill_stopping()).await;
+    if timeout_at(deadline, descendants.ended()).await.is_err() {
         tracing::warn!("an actor below a ractor child has outlasted that child's shutdown time");
     }
     reason
@@ -203,11 +222,12 @@ impl Running<'_> {
     /// Forwards the supervisor's commands to the actor, and returns its exit reason.
     async fn supervise(
         mut self,
-        mut commands: watch::Receiver<ChildCommand>,
-        drain: &AtomicBool,
+        commands: &mut watch::Receiver<ChildCommand>,
+        terms: &Terms,
     ) -> ExitReason {
         let mut last_command = ChildCommand::Run;
         let mut reason = None;
+        let mut kill_at = None;
         self.descendants.add_below(&self.actor);
 
         // The actor's own status decides, because ractor sends no event after a failed `pre_start`.
@@ -215,17 +235,27 @@ impl Running<'_> {
             tokio::select! {
                 biased;
                 () = ended(&self.actor) => break,
-                command = next_command(&mut commands, last_command) => {
+                command = next_command(commands, last_command) => {
                     last_command = command;
                     self.descendants.add_below(&self.actor);
-                    let drain = drain.load(Ordering::SeqCst);
+                    let drain = terms.drain.load(Ordering::SeqCst);
                     match command {
                         ChildCommand::Kill => self.actor.kill(),
                         ChildCommand::Stop if drain && self.actor.drain().is_ok() => {}
                         ChildCommand::Stop | ChildCommand::Run => self.actor.stop(None),
                     }
                 }
-                Some(news) = self.news.recv() => self.note(news, &mut reason),
+                () = sleep_until(kill_at.unwrap_or_else(Instant::now)), if kill_at.is_some() => {
+                    kill_at = None;
+                    self.actor.kill();
+                }
+                Some(news) = self.news.recv() => {
+                    self.note(news, &mut reason);
+                    // The supervisor sets no deadline for the stop after a linked actor's failure.
+                    if reason.is_some() {
+                        kill_at.get_or_insert_with(|| terms.deadline());
+                    }
+                }
             }
         }
 
@@ -283,16 +313,31 @@ impl Descendants {
         }
     }
 
-    async fn ended(&self) {
-        for actor in self.0.values() {
+    /// Returns the actors that must end with the child.
+    fn orphans(&self) -> impl Iterator<Item = ActorCell> {
+        let actors = self.0.values().flat_map(|actor| {
             // A ractor supervisor may have replaced it with another actor of the same name.
             let successor = actor.get_name().and_then(::ractor::registry::where_is);
-            for actor in successor.iter().chain([actor]) {
-                // An actor that has a supervisor again lives on elsewhere.
-                if actor.try_get_supervisor().is_none() {
-                    ended(actor).await;
-                }
-            }
+            successor.into_iter().chain([actor.clone()])
+        });
+        // An actor that has a supervisor again lives on elsewhere.
+        actors.filter(|actor| actor.try_get_supervisor().is_none())
+    }
+
+    async fn ended(&self) {
+        for actor in self.orphans() {
+            ended(&actor).await;
+        }
+    }
+
+    /// Kills the actors that drain or run their `post_stop`, which ractor spares, and waits for
+    /// them.
+    async fn kill_stopping(&self) {
+        let is_stopping = |actor: &ActorCell| actor.get_status() >= ActorStatus::Draining;
+        let stopping: Vec<_> = self.orphans().filter(is_stopping).collect();
+        stopping.iter().for_each(ActorCell::kill);
+        for actor in &stopping {
+            ended(actor).await;
         }
     }
 }
