@@ -59,6 +59,9 @@
 //! names wins, and among those a variable overrides the file. [One-shot
 //! futures](crate::Tree::spawn_once) have no settings.
 //!
+//! Write the name of a dynamic child without its number: `"/shop/sessions/session"`. Its settings
+//! are applied before it has a number, so a path that ends in `session#17` does not match it.
+//!
 //! # Environment variables
 //!
 //! A variable's name is the prefix followed by the field's path, in upper case and separated by
@@ -141,12 +144,13 @@ impl<T: Serialize> Config<T> {
     /// # Errors
     ///
     /// Returns the error that starting the [configured](Supervisor::configured) tree would return.
+    /// The names of dispatchers are not checked, because they belong to a system.
     ///
     /// # Panics
     ///
     /// Panics outside a tokio runtime, as [`Supervisor::start`] does.
     pub fn show(&self, tree: &Supervisor) -> Result<String, StartError> {
-        let tuner = Arc::new(Tuner::new(self.rules.clone()));
+        let tuner = Arc::new(Tuner::for_preview(self.rules.clone()));
         let mut tree = tree.clone();
         tree.tune = Some(tuner.clone());
         let path = format!("/{}", tree.id).into();

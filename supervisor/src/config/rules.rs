@@ -105,6 +105,17 @@ impl Pattern {
         self.names_fit(path, self.parts.len())
     }
 
+    /// Returns whether `text` spells this pattern. The name in a variable has several spellings.
+    pub(super) fn is_spelled(&self, text: &str) -> bool {
+        let names: Vec<_> = text.split('/').skip(1).collect();
+        let is_spelled = |(part, name): (&Part, &&str)| match part {
+            Part::Any => *name == "*",
+            Part::Name(wanted) => wanted == name,
+            Part::Variable(wanted) => *name != "*" && *wanted == as_variable(name),
+        };
+        names.len() == self.parts.len() && self.parts.iter().zip(&names).all(is_spelled)
+    }
+
     /// Returns whether the pattern matches descendants of the supervisor at this path.
     pub(super) fn is_below(&self, path: &str) -> bool {
         let depth = path.matches('/').count();

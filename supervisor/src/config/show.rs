@@ -156,17 +156,21 @@ fn add_future_children(nodes: &[Node], rules: &[Rule], sections: &mut Vec<Sectio
 
         // A path has one section, in which the first value of a field is shown. A rule overrides
         // an earlier rule, but not the effective value of an existing child.
-        match sections.iter().position(|section| section.path == path) {
-            Some(at) if at < tree_end => sections[at].settings.push(shown),
-            Some(at) => {
-                let settings = &mut sections[at].settings;
-                settings.retain(|earlier| earlier.field != rule.field);
-                settings.push(shown);
+        let mut has_section = false;
+        for (at, section) in sections.iter_mut().enumerate() {
+            if section.path == path || rule.path.is_spelled(&section.path) {
+                if at >= tree_end {
+                    section
+                        .settings
+                        .retain(|earlier| earlier.field != rule.field);
+                }
+                section.settings.push(shown.clone());
+                has_section = true;
             }
-            None => sections.push(Section {
-                path,
-                settings: vec![shown],
-            }),
+        }
+        if !has_section {
+            let settings = vec![shown];
+            sections.push(Section { path, settings });
         }
     }
 }

@@ -626,3 +626,22 @@ async fn show_includes_the_rules_for_future_dynamic_children() {
         assert_eq!(section("late")["mailbox"].as_integer(), Some(5));
     }
 }
+
+#[tokio::test]
+async fn show_accepts_a_named_dispatcher() {
+    let named = || treewarden_runtime::Dispatcher::Dispatcher("io".into());
+    let actor = Child::actor("busy", |_| async { Ok(Busy) });
+    let tree = shop().child(actor.dispatcher(named()));
+    let tree = tree.child(Child::from(Supervisor::dynamic("sub")).dispatcher(named()));
+    read("", &[]).unwrap().show(&tree).unwrap();
+}
+
+#[tokio::test]
+async fn variable_overrides_the_section_of_a_future_child() {
+    let toml = "[tree.\"/shop/sessions/a-b\"]\nmailbox = 1\n";
+    let config = read(toml, &[("SHOP__TREE__SHOP__SESSIONS__A_B__MAILBOX", "7")]).unwrap();
+    let shown = config.show(&shop()).unwrap();
+    let (_, section) = shown.split_once("a-b\"]\n").unwrap();
+    assert!(section.starts_with("mailbox = 7"), "{shown}");
+    assert_eq!(section.lines().count(), 1, "{shown}");
+}

@@ -11,7 +11,7 @@ use std::{
 };
 
 use treewarden_base::{config::no_such, sync::MutexExt};
-use treewarden_runtime::Failure;
+use treewarden_runtime::{Dispatcher, Failure};
 
 use super::{
     fields::{self, Field, OF_CHILD, OF_SUPERVISOR, Setting, WORKERS},
@@ -25,6 +25,8 @@ use crate::spec::{Child, Supervisor};
 #[derive(Debug)]
 pub(super) struct Tuner {
     rules: Arc<[Rule]>,
+    /// Whether the tree is built only to be shown, in a system that has no named dispatchers.
+    is_preview: bool,
     /// Set only while the tree is being built.
     seen: Mutex<Option<Seen>>,
     /// The indexes of the rules already logged as not applicable to a child that was added later.
@@ -67,9 +69,18 @@ impl Tuner {
     pub(super) fn new(rules: Arc<[Rule]>) -> Self {
         Self {
             rules,
+            is_preview: false,
             seen: Mutex::new(Some(Seen::default())),
             told: Mutex::default(),
             latest: Arc::default(),
+        }
+    }
+
+    /// Creates a tuner for a tree that is never started.
+    pub(super) fn for_preview(rules: Arc<[Rule]>) -> Self {
+        Self {
+            is_preview: true,
+            ..Self::new(rules)
         }
     }
 
@@ -131,6 +142,10 @@ impl Tuner {
     }
 
     fn tune_child(&self, path: &str, child: &mut Child, is_equal: bool) {
+        if self.is_preview && matches!(child.options.dispatcher, Dispatcher::Dispatcher(_)) {
+            child.options.dispatcher = Dispatcher::Caller;
+        }
+
         let (settings, rules_used) = self.set(path, child, &OF_CHILD);
         let node = Node {
             path: path.to_owned(),
@@ -192,6 +207,7 @@ impl Tune for Tuner {
     fn again(&self) -> Arc<dyn Tune> {
         Arc::new(Self {
             latest: self.latest.clone(),
+            is_preview: self.is_preview,
             ..Self::new(self.rules.clone())
         })
     }
