@@ -90,3 +90,19 @@ async fn no_number_of_crashes_of_a_spawned_future_ends_the_tree() {
     settle().await;
     assert_eq!(setup(&tree, "child", "/app/loop").count("crashes"), None);
 }
+
+#[tokio::test(start_paused = true)]
+async fn limits_beyond_a_thousand_failures_are_reported() {
+    let backoff = Backoff::constant(10 * SECOND);
+    let limited = [
+        (backoff.give_up_after(86_400 * SECOND), 8641),
+        (backoff.max_consecutive(5000), 5001),
+    ];
+    for (backoff, crashes) in limited {
+        let child = puppet("a", &Log::default()).backoff(backoff);
+        let tree = Supervisor::one_for_one("app").child(child);
+        let tree = tree.start(&system()).await.expect("it starts");
+        let reported = setup(&tree, "child", "/app/a").count("crashes");
+        assert_eq!(reported, Some(crashes));
+    }
+}

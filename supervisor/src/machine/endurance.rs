@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::intensity::RestartLog;
 use super::{Backoff, Intensity};
 
-/// A supervisor that tolerates this many consecutive failures is assumed to tolerate any number.
+/// An intensity that tolerates this many consecutive failures is assumed to tolerate any number.
 const FAILURES_MAX: u32 = 1000;
 
 /// A series of consecutive crashes of one child, at the highest possible rate.
@@ -55,7 +55,31 @@ impl Crashes {
             let delay = backoff.map(|backoff| backoff.delay(in_a_row, u64::MAX));
             now = now.saturating_add(delay.unwrap_or_default());
         }
-        None
+        self.until_limit_of(backoff.filter(|_| !is_healthy)?, now)
+    }
+
+    /// Continues `until_given_up` after `FAILURES_MAX` failures, which have taken `elapsed`. It
+    /// assumes that the delay no longer grows.
+    fn until_limit_of(self, backoff: &Backoff, elapsed: Duration) -> Option<Crashes> {
+        let delay = backoff.delay(FAILURES_MAX, u64::MAX);
+        let interval = self.take.saturating_add(delay);
+
+        // These are the numbers of further failures that each limit tolerates.
+        let by_count = backoff.max_consecutive;
+        let by_count = by_count.map(|most| u128::from(most.saturating_sub(FAILURES_MAX)));
+        let by_time = backoff.give_up_after.filter(|_| !interval.is_zero());
+        let by_time = by_time.map(|longest| {
+            let left = longest.saturating_sub(elapsed);
+            left.as_nanos().div_ceil(interval.as_nanos())
+        });
+        let tolerated = u32::try_from(by_count.into_iter().chain(by_time).min()?).ok()?;
+
+        let failures = u64::from(FAILURES_MAX) + u64::from(tolerated) + 1;
+        let take = elapsed.saturating_add(interval.saturating_mul(tolerated));
+        Some(Crashes {
+            count: self.count.saturating_mul(failures),
+            take: take.saturating_add(self.take),
+        })
     }
 }
 
