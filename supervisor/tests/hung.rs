@@ -146,3 +146,52 @@ async fn restarted_subtree_waits_for_the_child_that_it_has_abandoned() {
         assert_eq!(log.take(), "+1 -1 +2");
     }
 }
+
+/// Abandons the first incarnation of a child, and lets the second one wait for its turn.
+async fn start_behind_an_abandoned_incarnation(child: Child) -> Tree {
+    const MOMENT: Duration = Duration::from_millis(10);
+
+    let sub = Supervisor::one_for_one("sub")
+        .report_hung_after(MOMENT)
+        .abandon_hung_on_shutdown()
+        .child(child.shutdown(Shutdown::Timeout(MOMENT)));
+    let app = Supervisor::one_for_one("app").child(sub);
+    let tree = app.start(&system()).await.unwrap();
+    tree.supervisor("sub").unwrap().shutdown().await;
+    sleep(MOMENT).await;
+    tree
+}
+
+#[tokio::test]
+async fn blocking_function_that_is_killed_before_its_turn_never_runs() {
+    let log = Log::default();
+    let (release, released) = channel();
+    let released = Arc::new(Mutex::new(released));
+    let stuck = Stuck {
+        log: log.clone(),
+        release: released.clone(),
+    };
+    let tree = start_behind_an_abandoned_incarnation(stuck.blocking()).await;
+    tree.shutdown().await;
+
+    drop(release);
+    treewarden_test_support::until("both threads end", || Arc::strong_count(&released) == 1).await;
+    assert_eq!(log.take(), "+1 -1");
+}
+
+#[tokio::test]
+async fn incarnation_sees_the_exit_of_the_one_that_it_has_waited_for() {
+    let (release, released) = channel::<()>();
+    let released = Mutex::new(released);
+    let (exits, mut seen) = tokio::sync::mpsc::unbounded_channel();
+    let child = Child::blocking("stuck", move |cx| {
+        cx.ready();
+        let _ = released.lock().unwrap().recv();
+        exits.send(cx.last_exit().is_some())
+    });
+    let _tree = start_behind_an_abandoned_incarnation(child.restart(Restart::Transient)).await;
+
+    drop(release);
+    assert_eq!(seen.recv().await, Some(false));
+    assert_eq!(seen.recv().await, Some(true));
+}

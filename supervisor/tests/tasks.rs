@@ -228,3 +228,24 @@ async fn a_panic_while_a_future_is_dropped_is_caught() {
         ("/app/f", "panicked: in drop")
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn context_of_an_earlier_incarnation_is_cancelled() {
+    let (contexts, mut received) = tokio::sync::mpsc::unbounded_channel();
+    let task = Child::task("task", move |cx| {
+        let sent = contexts.send(cx.clone());
+        async move {
+            cx.ready();
+            if cx.incarnation() > 1 {
+                cx.cancelled().await;
+            }
+            sent
+        }
+    });
+    let app = Supervisor::one_for_one("app").child(task);
+    let _tree = app.start(&system()).await.unwrap();
+    let first = received.recv().await.unwrap();
+    let second = received.recv().await.unwrap();
+    assert!(first.is_cancelled());
+    assert!(!second.is_cancelled());
+}

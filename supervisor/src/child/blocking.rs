@@ -12,7 +12,7 @@ use std::convert::Infallible;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use crossbeam_channel::{Receiver, Sender, TryRecvError, bounded, select_biased};
 use treewarden_base::sync::MutexExt;
@@ -32,7 +32,8 @@ pub struct BlockingContext {
     reporter: Mutex<IncarnationReporter>,
     child: ChildContext,
     incarnation: u64,
-    last_exit: Option<ExitReason>,
+    /// Set when the previous incarnation has exited, before the function is called.
+    last_exit: OnceLock<ExitReason>,
 }
 
 impl BlockingContext {
@@ -91,7 +92,7 @@ impl BlockingContext {
     /// Returns the reason why the previous incarnation exited or failed to start.
     #[must_use]
     pub fn last_exit(&self) -> Option<&ExitReason> {
-        self.last_exit.as_ref()
+        self.last_exit.get()
     }
 
     /// The path of the child.
@@ -168,7 +169,7 @@ impl ChildKind for BlockingKind {
             )),
             child: self.child.clone(),
             incarnation,
-            last_exit: self.last_exit.locked().clone(),
+            last_exit: OnceLock::new(),
         };
         let context = Arc::new(context);
 
@@ -181,6 +182,9 @@ impl ChildKind for BlockingKind {
         let on_thread = context.clone();
         let spawned = thread_of(&self.child.path).spawn(move || {
             turn.begin_blocking();
+            if let Some(reason) = last_exit.locked().clone() {
+                on_thread.last_exit.get_or_init(|| reason);
+            }
             let _context = runtime.enter();
             let reason = run(&*function, &on_thread, &killed);
             // After the exit, the supervisor usually has the last reference.
@@ -219,6 +223,11 @@ impl ChildKind for BlockingKind {
 }
 
 fn run(function: &Function, context: &BlockingContext, killed: &AtomicBool) -> ExitReason {
+    // It may have been killed while it waited for its turn.
+    if killed.load(Ordering::Acquire) {
+        return ExitReason::Killed;
+    }
+
     let returned = catch_unwind(AssertUnwindSafe(|| function(context)));
     match returned {
         Err(payload) => ExitReason::Panicked(Panic::from_payload(payload)),

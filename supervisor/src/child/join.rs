@@ -15,6 +15,7 @@ use treewarden_runtime::{ExitReason, Failure, Panic};
 
 use super::command::{ChildCommand, CommandSender};
 use super::incarnation::{IncarnationReporter, Turns, next_command};
+use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
 
@@ -24,6 +25,7 @@ type Spawner<E> = dyn FnMut() -> Handle<E> + Send;
 pub(super) struct JoinKind<E> {
     child: ChildContext,
     spawner: Arc<Mutex<Spawner<E>>>,
+    restart: Restart,
     commands: CommandSender,
     turns: Turns,
 }
@@ -33,6 +35,7 @@ impl<E> JoinKind<E> {
         JoinKind {
             child,
             spawner,
+            restart: Restart::Permanent,
             commands: CommandSender::default(),
             turns: Turns::default(),
         }
@@ -44,6 +47,10 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
         "joined task".into()
     }
 
+    fn configure(&mut self, restart: Restart, _: Shutdown) {
+        self.restart = restart;
+    }
+
     fn start(&mut self, incarnation: u64) {
         let mut reporter = IncarnationReporter::new(self.child.observer.clone(), incarnation);
         let runtime = match self.child.system.runtime(&self.child.options.dispatcher) {
@@ -52,13 +59,14 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
         };
         let spawner = self.spawner.clone();
         let commands = self.commands.renew();
+        let restart = self.restart;
         let mut turn = self.turns.take_next();
         let ChildContext {
             system, path: name, ..
         } = &self.child;
         system.spawn_named_task(&runtime, name, async move {
             turn.begin().await;
-            let reason = run(&spawner, commands, &mut reporter).await;
+            let reason = run(&spawner, commands, restart, &mut reporter).await;
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(spawner);
             reporter.report(reason);
@@ -95,6 +103,7 @@ impl<E> Drop for Joined<E> {
 async fn run<E: Into<Failure>>(
     spawner: &Mutex<Spawner<E>>,
     mut commands: watch::Receiver<ChildCommand>,
+    restart: Restart,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
     let spawned = catch_unwind(AssertUnwindSafe(|| (spawner.locked())()));
@@ -114,15 +123,18 @@ async fn run<E: Into<Failure>>(
             }
         }
     };
-    reason_of(ended, last_command)
+    reason_of(ended, last_command, restart)
 }
 
 fn reason_of<E: Into<Failure>>(
     ended: Result<Result<(), E>, JoinError>,
     last_command: ChildCommand,
+    restart: Restart,
 ) -> ExitReason {
     match (ended, last_command) {
         (Ok(Ok(())), ChildCommand::Run) => ExitReason::Normal,
+        // The task has completed before the abort, so recycling must not repeat it.
+        (Ok(Ok(())), _) if restart != Restart::Permanent => ExitReason::Normal,
         (Ok(Ok(())), _) => ExitReason::Shutdown,
         // The conversion may be the user's code.
         (Ok(Err(error)), _) => contain(|| Failure::passed_on(error))

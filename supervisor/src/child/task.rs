@@ -23,6 +23,7 @@ use treewarden_runtime::{Dispatcher, ExitReason, Failure, Panic, System};
 
 use super::command::{ChildCommand, CommandSender};
 use super::incarnation::Turns;
+use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
 
@@ -85,15 +86,17 @@ impl TaskContext {
     }
 
     /// Records that the task has finished its work without having seen a stop command. Its `Ok` is
-    /// then a normal exit, even if such a command has arrived in the meantime.
+    /// then a normal exit, even if such a command has arrived in the meantime. That does not
+    /// apply to a permanent child, whose normal exit would count as a failure.
     pub(crate) fn note_finished(&self) {
         self.readiness.0.is_finished.store(true, Ordering::Relaxed);
     }
 
-    /// Whether the task should stop.
+    /// Returns whether the task should stop, in which case [`cancelled`](Self::cancelled) resolves.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {
-        *self.commands.borrow() != ChildCommand::Run
+        // An error means that the sender was dropped, which counts as a stop command.
+        self.commands.has_changed().is_err() || *self.commands.borrow() != ChildCommand::Run
     }
 
     /// The system.
@@ -154,6 +157,7 @@ struct Readiness {
     is_settled: AtomicBool,
     /// See [`TaskContext::note_finished`].
     is_finished: AtomicBool,
+    is_permanent: bool,
     /// Notified when the last `TaskContext` is dropped.
     contexts_gone: Notify,
 }
@@ -187,6 +191,7 @@ pub(crate) struct TaskKind {
     child: ChildContext,
     factory: Arc<Mutex<TaskFactory>>,
     style: Style,
+    restart: Restart,
     commands: CommandSender,
     turns: Turns,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
@@ -198,6 +203,7 @@ impl TaskKind {
             child,
             factory,
             style,
+            restart: Restart::Permanent,
             commands: CommandSender::default(),
             turns: Turns::default(),
             last_exit: Arc::default(),
@@ -223,6 +229,10 @@ impl ChildKind for TaskKind {
         }
     }
 
+    fn configure(&mut self, restart: Restart, _: Shutdown) {
+        self.restart = restart;
+    }
+
     fn start(&mut self, incarnation: u64) {
         let runtime = match self.child.system.runtime(&self.child.options.dispatcher) {
             Ok(runtime) => runtime,
@@ -242,14 +252,16 @@ impl ChildKind for TaskKind {
             observer: self.child.observer.clone(),
             incarnation,
             is_settled: AtomicBool::new(false),
-            is_finished: AtomicBool::new(false),
+            // A plain future never sees a stop command.
+            is_finished: AtomicBool::new(self.style == Style::Future),
+            is_permanent: self.restart == Restart::Permanent,
             contexts_gone: Notify::new(),
         });
-        let context = TaskContext {
+        let mut context = TaskContext {
             commands: commands.clone(),
             readiness: Arc::new(ContextReadiness(readiness.clone())),
             child: self.child.clone(),
-            last_exit: self.last_exit.locked().clone(),
+            last_exit: None,
             #[cfg(feature = "cancellation")]
             token: Arc::default(),
         };
@@ -269,6 +281,7 @@ impl ChildKind for TaskKind {
 
         let task = async move {
             turn.begin().await;
+            context.last_exit = reporter.last_exit.locked().clone();
             let path = context.path().clone();
             let reason = {
                 // Pinned in place, because moving this large future into the scope would copy it.
@@ -409,7 +422,7 @@ async fn run(
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(future.take())));
 
     let command = *commands.borrow();
-    let is_finished = readiness.is_finished.load(Ordering::Relaxed);
+    let is_finished = readiness.is_finished.load(Ordering::Relaxed) && !readiness.is_permanent;
     match (result, dropped) {
         (Some(Err(reason)), Ok(())) => reason,
         // The original failure takes precedence.

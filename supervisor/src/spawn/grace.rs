@@ -78,11 +78,9 @@ pub(super) async fn run(
         biased;
         () = cx.cancelled() => {}
         result = &mut watched => {
-            // A stop that has arrived during the last poll must not make a group restart repeat the
-            // job. A listed child restarts with its group in any case.
-            if control.has_handle {
-                cx.note_finished();
-            }
+            // A stop that has arrived during the last poll must not make a group restart or
+            // recycling repeat the job.
+            cx.note_finished();
             return Some(result);
         }
     }

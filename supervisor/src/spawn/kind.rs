@@ -176,7 +176,10 @@ impl ChildKind for SpawnedKind {
     }
 
     /// Passes the setting of a listed server on to its open connections.
-    fn configure(&mut self, _: Restart, shutdown: Shutdown) {
+    fn configure(&mut self, restart: Restart, shutdown: Shutdown) {
+        if let Some(task) = &mut self.task {
+            task.configure(restart, shutdown);
+        }
         if !self.control.has_handle {
             self.control.requests.locked().shutdown = Some(shutdown);
         }
