@@ -380,3 +380,30 @@ async fn future_that_awaits_its_group_has_no_unfinished_work() {
     let report = tree.shutdown().await;
     assert!(report.is_clean(), "{report}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn panic_in_the_factory_of_a_future_is_a_crash() {
+    let mut starts = 0;
+    let user = Child::using("store").future("user", move |_: ActorRef<Order>| {
+        starts += 1;
+        assert!(starts > 1, "the first call panics");
+        std::future::pending()
+    });
+    let app = Supervisor::one_for_one("app").children([puppet("store", &Log::default()), user]);
+    let tree = app.start(&system()).await.unwrap();
+    settle().await;
+    assert_eq!(tree.inspect().children[1].restarts, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn added_child_does_not_receive_itself() {
+    let user = Child::using("store").actor("store", |_, _: ActorRef<Order>| async {
+        Ok(crate::common::Puppet {
+            id: "store",
+            log: Log::default(),
+            handled: 0,
+        })
+    });
+    let tree = Supervisor::one_for_one("app").start(&system()).await;
+    assert!(tree.unwrap().start_child(user).await.is_err());
+}

@@ -16,8 +16,8 @@ pub struct View<'a>(Seen<'a>);
 enum Seen<'a> {
     /// A tree that is being built. The builder holds the core's lock.
     Built(Building<'a>, &'a Core),
-    /// A tree that is already built. No supervisor is locked.
-    Running(Arc<SupervisorCell>),
+    /// A tree that is already built. No supervisor is locked. The path is the child's own.
+    Running(Arc<SupervisorCell>, &'a str),
 }
 
 /// The progress of building a child's supervisor.
@@ -61,19 +61,19 @@ impl<'a> View<'a> {
     pub(crate) fn is_complete(&self) -> bool {
         match &self.0 {
             Seen::Built(building, _) => building.above.map_or(building.is_root, View::is_complete),
-            Seen::Running(_) => true,
+            Seen::Running(..) => true,
         }
     }
 
     /// Returns the view from a child of a supervisor that is already built.
-    pub(crate) fn of_running(supervisor: Arc<SupervisorCell>) -> Self {
-        View(Seen::Running(supervisor))
+    pub(crate) fn of_running(supervisor: Arc<SupervisorCell>, child: &'a str) -> Self {
+        View(Seen::Running(supervisor, child))
     }
 
     pub(crate) fn find(&self, path: &str) -> Result<Found, SiblingError> {
         match &self.0 {
             Seen::Built(..) => self.find_built(path),
-            Seen::Running(supervisor) => find_running(supervisor, path),
+            Seen::Running(supervisor, child) => find_running(supervisor, child, path),
         }
     }
 
@@ -152,13 +152,24 @@ fn find_in_levels(
     })
 }
 
-fn find_running(supervisor: &Arc<SupervisorCell>, path: &str) -> Result<Found, SiblingError> {
+/// Resolves `path` for the child whose own path is `child`.
+fn find_running(
+    supervisor: &Arc<SupervisorCell>,
+    child: &str,
+    path: &str,
+) -> Result<Found, SiblingError> {
     let lineage = || supervisor.clone().lineage();
     let exists = || lineage().any(|cell| cell.locate(path).is_some());
-    let found = lineage().find_map(|cell| cell.find_below(path));
+    let found = lineage().find_map(|cell| {
+        let found = cell.find_below(path)?;
+        if cell.path_below(child) == Some(path) {
+            return Some(Err(SiblingError::Itself { name: path.into() }));
+        }
+        Some(Ok(found))
+    });
     found
-        .or_else(|| exists().then(without_address))
-        .ok_or_else(|| SiblingError::missing(path))
+        .or_else(|| exists().then(without_address).map(Ok))
+        .unwrap_or_else(|| Err(SiblingError::missing(path)))
 }
 
 fn without_address() -> Found {

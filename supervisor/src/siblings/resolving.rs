@@ -34,6 +34,7 @@ impl ChildSite<'_> {
         Ok(FoundAtStart {
             siblings: siblings.clone(),
             supervisor: self.supervisor(),
+            path: child.path.clone(),
         })
     }
 }
@@ -42,6 +43,8 @@ impl ChildSite<'_> {
 pub(super) struct FoundAtStart<S> {
     siblings: Arc<S>,
     supervisor: Weak<SupervisorCell>,
+    /// The path of the child itself.
+    path: Arc<str>,
 }
 
 impl<S> FoundAtStart<S> {
@@ -53,7 +56,9 @@ impl<S> FoundAtStart<S> {
         let supervisor = self.supervisor.upgrade();
         let supervisor = supervisor.ok_or_else(|| Failure::msg("its supervisor is gone"))?;
         // The failure is permanent, because retrying will not bring back a deleted dependency.
-        let found = self.siblings.look_up(&View::of_running(supervisor));
+        let found = self
+            .siblings
+            .look_up(&View::of_running(supervisor, &self.path));
         found.map_err(Failure::permanent)
     }
 }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::future::{Future, ready};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, Mutex};
 
 use treewarden_base::sync::MutexExt;
@@ -138,13 +139,15 @@ impl<S> Using<S> {
         Fut: Future<Output = ()> + Send + 'static,
     {
         self.styled_task(id.into(), Style::WrappedFuture, move |cx, given| {
-            let future = factory(given);
+            // As for `Child::future`, a panic in the factory is a crash, and not a failed start.
+            let made = catch_unwind(AssertUnwindSafe(|| factory(given)));
+            cx.ready();
+            let future = made.unwrap_or_else(|payload| resume_unwind(payload));
             async move {
-                cx.ready();
                 tokio::select! {
                     biased;
                     () = cx.cancelled() => {}
-                    () = future => {}
+                    () = future => cx.note_finished(),
                 }
                 Ok::<(), Failure>(())
             }
