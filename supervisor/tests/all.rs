@@ -27,6 +27,7 @@ mod matrix;
 mod needs;
 mod one_shots;
 mod partition;
+mod plans;
 mod pool;
 #[cfg(all(unix, feature = "process"))]
 mod process;
@@ -48,6 +49,7 @@ mod spawn;
 mod spawn_shutdown;
 mod stop_order;
 mod storm;
+mod subtrees;
 mod tasks;
 mod transcripts;
 mod trees;

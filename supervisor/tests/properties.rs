@@ -556,6 +556,7 @@ impl World {
     /// Derives from a report which children should run.
     fn note_report(&mut self, child: ChildKey, report: &Report<Outcome>) {
         let seen = self.children.get_mut(&child).expect("it was started");
+        let is_temporary = seen.spec.restart == Restart::Temporary;
         match report {
             Report::Started { .. } => seen.should_run = true,
             Report::Exited { reason, .. } => {
@@ -566,7 +567,7 @@ impl World {
             Report::StartFailed { reason, .. } => {
                 self.unstarted = Some((child, seen.should_run));
                 self.retried.insert(child);
-                seen.should_run &= !reason.is_permanent();
+                seen.should_run &= !reason.is_permanent() && !is_temporary;
                 seen.has_failed = true;
             }
             Report::Ignored { .. } => {
@@ -575,6 +576,7 @@ impl World {
             }
 
             Report::Restarting { .. } | Report::Waiting { .. } => {
+                assert!(!is_temporary, "no failure restarts a temporary child");
                 self.retried.remove(&child);
                 for seen in self.children.values_mut() {
                     seen.has_seen_failure = true;

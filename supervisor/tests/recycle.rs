@@ -1,12 +1,12 @@
 //! Recycling: periodic restarts of children that have not failed.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
-use crate::common::{Log, Order, actor, next, puppet, settle, system};
+use crate::common::{Log, Order, actor, failing, next, puppet, settle, system};
 use tokio::time::{sleep, timeout};
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply};
+use treewarden_runtime::{Actor, ActorRef, Context, Dispatcher, Failure, Reply};
 use treewarden_supervisor::{
     AutoShutdown, Backoff, Child, Due, Pool, Recycle, Report, Restart, Supervisor, Tree,
 };
@@ -362,5 +362,89 @@ async fn recycled_runs_add_up_to_a_healthy_one() {
         sleep(100 * SECOND).await;
         worker.tell(Order::Fail).await.expect("it runs");
         assert!(timeout(SECOND, tree.wait()).await.is_ok());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn temporary_child_is_removed_if_its_start_after_recycling_fails() {
+    let log = Log::default();
+    let failures = Arc::new(Mutex::new(0));
+    let job = failing("job", &log, &failures).restart(Restart::Temporary);
+    let job = job.recycle(Recycle::new().age(10 * SECOND));
+    let tree = start(Supervisor::one_for_all("app").children([puppet("a", &log), job])).await;
+    *failures.lock().unwrap() = 9;
+
+    sleep(60 * SECOND).await;
+    assert_eq!(log.take(), "+a +job -job !job");
+    assert_eq!(tree.which_children().await.unwrap().len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn child_that_loses_its_policy_passes_its_turn_on() {
+    let b = slow("b").recycle(Recycle::new().age(20 * SECOND));
+    let a = slow("a").recycle(Recycle::new().age(10 * SECOND));
+    let tree = start(Supervisor::one_for_one("app").children([a, b.clone()])).await;
+    let mut events = tree.events();
+    let a: ActorRef<Step> = tree.actor("a").unwrap();
+    let asked = a.ask(|reply| Step::CallBack(1000 * SECOND, reply));
+    let _ = asked.timeout(SECOND).await;
+
+    let is_renewing = |report: &Report<_>| matches!(report, Report::Renewing { .. });
+    next(&mut events, is_renewing).await;
+    let plain = Child::actor("a", |_| async { Ok(Slow) });
+    let changed = Supervisor::one_for_one("app").children([plain, b]);
+    tree.change(changed).await.unwrap();
+    sleep(100 * SECOND).await;
+    assert!(tree.actor::<Step>("b").unwrap().incarnation() > 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn backlog_counts_toward_the_message_limit() {
+    let a = puppet("a", &Log::default()).backoff(Backoff::constant(SECOND));
+    let a = a.recycle(Recycle::new().messages(10));
+    let tree = start(Supervisor::one_for_one("app").child(a)).await;
+    let a = actor(&tree, "a");
+    a.tell(Order::Fail).await.unwrap();
+    for _ in 0..20 {
+        a.tell(Order::Note("queued")).await.unwrap();
+    }
+    sleep(60 * SECOND).await;
+    assert_eq!(a.incarnation(), 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn job_that_completes_as_it_is_recycled_is_not_repeated() {
+    for is_spawned in [true, false] {
+        // The job becomes due during its only poll, which lasts until the test releases it.
+        let runs = Arc::new(AtomicU64::new(0));
+        let (release, released) = mpsc::channel::<()>();
+        let released = Arc::new(Mutex::new(released));
+        let counted = runs.clone();
+        let job = move || {
+            let counted = counted.clone();
+            let released = released.clone();
+            async move {
+                counted.fetch_add(1, Ordering::SeqCst);
+                let _ = released.lock().unwrap().recv();
+            }
+        };
+        let job = if is_spawned {
+            Child::spawned("job", job)
+        } else {
+            Child::future("job", job).restart(Restart::Transient)
+        };
+        let measured = runs.clone();
+        let recycle = Recycle::new().memory(0, move || measured.load(Ordering::SeqCst));
+        let job = job.recycle(recycle).dispatcher(Dispatcher::OwnThread);
+        let tree = Supervisor::one_for_one("app").child(job);
+        let tree = tree.launch(&system()).unwrap();
+        let mut events = tree.events();
+
+        let is_renewing = |report: &Report<_>| matches!(report, Report::Renewing { .. });
+        next(&mut events, is_renewing).await;
+        drop(release);
+        let event = next(&mut events, |_| true).await;
+        assert_eq!(event.to_string(), "/app/job exited: normal");
+        assert_eq!(runs.load(Ordering::SeqCst), 1);
     }
 }

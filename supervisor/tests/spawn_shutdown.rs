@@ -299,3 +299,58 @@ async fn abort_drops_a_future_for_which_the_shutdown_waits() {
     assert_eq!((report.took, dropped(&report)), (SECOND, vec!["/app/job"]));
     assert!(report.is_clean(), "{report}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn abort_does_not_wait_for_a_busy_supervisor() {
+    let tree = start(Supervisor::one_for_one("app")).await;
+    let plain = tree.spawn("plain", poll_forever);
+    let with_token = tree.spawn_with_token("token", |token| token.cancelled_owned());
+    settle().await;
+
+    let began = Instant::now();
+    let abort = async {
+        for spawned in [plain, with_token] {
+            settle().await;
+            spawned.abort();
+            assert!(matches!(spawned.await, ExitReason::Shutdown));
+        }
+        began.elapsed()
+    };
+    let (started, took) = tokio::join!(tree.start_child(slow_start()), abort);
+    started.unwrap();
+    assert_eq!(took, Duration::ZERO);
+    assert_eq!(tree.which_children().await.unwrap().len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn cleanup_can_abort_and_await_an_earlier_future() {
+    let tree = start(Supervisor::one_for_one("app")).await;
+    let helper = tree.spawn("helper", pending::<()>);
+    let mut helper = Some(helper.shutdown(Shutdown::BrutalKill));
+    tree.spawn_with_token("main", move |token| {
+        let helper = helper.take().expect("it is not restarted");
+        async move {
+            token.cancelled().await;
+            helper.abort();
+            helper.await;
+        }
+    });
+    settle().await;
+    let report = tree.shutdown().await;
+    assert!(report.is_clean(), "{report}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn kill_during_a_shutdown_reports_the_futures_that_had_time_left() {
+    let tree = start(Supervisor::one_for_one("app")).await;
+    tree.spawn("loop", pending::<()>)
+        .shutdown(Shutdown::BrutalKill);
+    tree.spawn("job", pending::<()>).shutdown(within(30));
+    let kill = async {
+        sleep(SECOND).await;
+        tree.kill();
+    };
+    settle().await;
+    let (report, ()) = tokio::join!(tree.shutdown(), kill);
+    assert_eq!(report.unfinished, ["/app/job".into()]);
+}

@@ -53,7 +53,7 @@ impl ChildKind for SupervisorKind {
 
     /// Applies the state to every address in the subtree.
     fn mark(&mut self, state: AddressState) {
-        self.cell.for_each_child(|entry| entry.kind.mark(state));
+        self.cell.for_each_child(|entry| entry.mark(state));
     }
 
     fn discard_queue(&mut self) {

@@ -4,7 +4,7 @@ use std::any::Any;
 use std::borrow::Cow;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use tokio::runtime::Handle;
@@ -53,6 +53,11 @@ struct Exit {
 impl Exit {
     fn is_published(&self) -> bool {
         self.end.borrow().is_some()
+    }
+
+    /// Wakes the callers that wait for the exit, even if one of their wakers panics.
+    fn publish(&self, end: End) {
+        let _ = contain(|| self.end.send_replace(Some(end)));
     }
 
     /// Resolves when the incarnation has exited.
@@ -113,6 +118,10 @@ pub(crate) struct SupervisorCell {
     pub(crate) grace: Mutex<Option<Arc<GracePeriod>>>,
     /// Whether the parent is stopping this incarnation because of a failure.
     pub(crate) parent_has_failure: AtomicBool,
+    /// Whether the parent is stopping this incarnation in order to recycle it or an ancestor.
+    pub(crate) is_recycled: AtomicBool,
+    /// The number of shutdown plans that are running on this supervisor.
+    plans: AtomicUsize,
     /// Whether no incarnation can follow this one.
     pub(crate) is_last: AtomicBool,
     /// Each of these cancels a token of the program when it is dropped.
@@ -125,6 +134,9 @@ pub(crate) struct SupervisorCell {
     pub(crate) resize_turn: tokio::sync::Mutex<()>,
     /// Serializes changes, which may be derived from the current specification.
     pub(crate) change_turn: Arc<tokio::sync::Mutex<()>>,
+    /// Queues the servers that wait for a free slot, so that none of them starves.
+    #[cfg(feature = "server")]
+    pub(crate) vacancy_turn: tokio::sync::Mutex<()>,
 }
 
 impl SupervisorCell {
@@ -181,10 +193,14 @@ impl SupervisorCell {
             overruns: AtomicU64::new(0),
             grace: Mutex::default(),
             parent_has_failure: AtomicBool::new(false),
+            is_recycled: AtomicBool::new(false),
+            plans: AtomicUsize::new(0),
             abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
             pool_handles: Mutex::default(),
             resize_turn: tokio::sync::Mutex::default(),
             change_turn: Arc::default(),
+            #[cfg(feature = "server")]
+            vacancy_turn: tokio::sync::Mutex::default(),
         });
         let factory = supervisor.equal.clone();
         cell.core.locked().keep_factory(&cell, factory);
@@ -285,11 +301,12 @@ impl SupervisorCell {
 
     /// Reports that all children have started.
     pub(crate) fn announce_start(&self) {
-        self.set_state(State::Running);
         if self.is_root() {
+            // The event precedes the return of `start`.
             self.system
                 .emit_event(|| occurrence::tree_started(&self.path));
         }
+        self.set_state(State::Running);
         if let Some(parent) = &self.parent {
             parent.on_life(Life::Started {
                 incarnation: self.incarnation.load(Ordering::Relaxed),
@@ -310,14 +327,16 @@ impl SupervisorCell {
         if self.is_root() {
             // The exit must be announced even if a log subscriber panics.
             let _ = contain(|| self.log.repeats().summarize());
+            let describe = || occurrence::tree_ended(&self.path, &reason);
+            let _ = contain(|| self.system.emit_event(describe));
         }
 
-        self.publish_end(end);
-
-        if self.is_root() {
-            self.system
-                .emit_event(|| occurrence::tree_ended(&self.path, &reason));
-        }
+        // The parent must know of the exit before a waiter does, whose next call may go to the
+        // parent. The lock keeps a restart from beginning until the exit is published.
+        let exit = self.exit.locked();
+        let report = self.log.end_shutdown(&self.path, reason.clone());
+        end.report = report.map(Arc::new);
+        self.set_state(State::Ended(end.clone()));
         if let Some(parent) = &self.parent {
             // Before `Started` this counts as a failed start.
             let incarnation = self.incarnation.load(Ordering::Relaxed);
@@ -327,30 +346,38 @@ impl SupervisorCell {
                 suspect: None,
             });
         }
+        exit.publish(end);
     }
 
     /// Releases the callers that wait for the exit of a subtree which is removed before its start.
+    /// It takes no shutdown record, because a rejected duplicate has the path of a running subtree.
     pub(crate) fn end_if_never_started(&self) {
         if self.incarnation.load(Ordering::Relaxed) == 0 {
-            self.publish_end(End::of(ExitReason::Shutdown));
+            let end = End::of(ExitReason::Shutdown);
+            let exit = self.exit.locked();
+            self.set_state(State::Ended(end.clone()));
+            exit.publish(end);
         }
     }
 
-    /// Completes the report of the shutdown, and wakes the callers that wait for the exit.
-    fn publish_end(&self, mut end: End) {
+    /// Records that a shutdown plan has begun. Its phases count as part of the shutdown, so a child
+    /// that stalls in one of them is in the report.
+    pub(crate) fn begin_plan(&self) {
         let exit = self.exit.locked();
-        let report = self.log.end_shutdown(&self.path, end.reason.clone());
-        end.report = report.map(Arc::new);
-
-        self.set_state(State::Ended(end.clone()));
-        let _ = contain(|| exit.end.send_replace(Some(end)));
-    }
-
-    /// Starts collecting problems for the report of a shutdown that is about to begin.
-    pub(crate) fn begin_record(&self) {
-        let exit = self.exit.locked();
+        self.plans.fetch_add(1, Ordering::Relaxed);
+        self.begin_grace_period();
         if !exit.is_published() {
             self.log.begin_record(&self.path, None);
+        }
+    }
+
+    /// Reverts `begin_plan`, unless the supervisor has begun to stop or another plan is running.
+    pub(crate) fn end_plan(&self) {
+        let is_stopping = self.core.locked().machine.stop_cause().is_some();
+        let _exit = self.exit.locked();
+        let is_last = self.plans.fetch_sub(1, Ordering::Relaxed) == 1;
+        if is_last && !is_stopping && self.log.cancel_record(&self.path) {
+            *self.grace.locked() = None;
         }
     }
 

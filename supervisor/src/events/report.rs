@@ -238,9 +238,14 @@ impl fmt::Display for ShutdownReport {
         }
         namesakes.summarize(f, "exited abnormally")?;
 
-        for (path, exceeded) in &self.gave_up {
+        for (path, exceeded) in self
+            .gave_up
+            .iter()
+            .filter(|(path, _)| namesakes.admit(path))
+        {
             write!(f, "\n{path} was restarted too often: {exceeded}")?;
         }
+        namesakes.summarize(f, "restarted too often")?;
 
         // An unfinished child was either dropped or waiting for its restart. Only the former is
         // also in `dropped`.

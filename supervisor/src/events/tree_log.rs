@@ -200,6 +200,17 @@ impl TreeLog {
         }
     }
 
+    /// Drops the record of a shutdown that will not begin. Returns `false` if it has begun.
+    pub(crate) fn cancel_record(&self, path: &str) -> bool {
+        let mut shutdowns = self.0.shutdowns.locked();
+        let record = shutdowns.get(path);
+        let has_begun = record.is_some_and(|record| record.since.is_some());
+        if !has_begun {
+            shutdowns.remove(path);
+        }
+        !has_begun
+    }
+
     /// Records that the supervisor at this path stops because it gives up.
     pub(crate) fn note_giving_up(&self, path: &str) {
         if let Some(record) = self.0.shutdowns.locked().get_mut(path) {

@@ -44,6 +44,7 @@ impl<H, R: Reason> Machine<H, R> {
             Request::TerminateForRestart(child) => {
                 match self.children.get(child).map(|child| child.status()) {
                     Some(Status::AwaitingGroup) => self.reply(call, Ok(Answer::Done)),
+                    Some(Status::Restarting) => self.reply(call, Err(AdminError::Restarting)),
                     _ => self.handle_request(call, Request::TerminateAlone(child), now),
                 }
             }
@@ -59,6 +60,7 @@ impl<H, R: Reason> Machine<H, R> {
                     if let Some(child) = self.visit(child) {
                         child.forget_failures();
                     }
+                    self.lift_hold(child);
                     self.start(child, now);
                 }
                 Err(error) => self.reply(call, Err(error)),

@@ -31,6 +31,8 @@ pub(crate) enum DrainCommand {
     AwaitWork,
     /// Drop the work in flight, because a group restarts.
     DropWork,
+    /// Let this child accept messages after its drain, because the supervisor will be restarted.
+    AwaitRestart { child: ChildKey },
     /// Record that the supervisor stops while this child is waiting for its restart.
     CancelRestart { child: ChildKey },
     /// Record that this child has left its queue to a next incarnation that will not start.

@@ -64,12 +64,22 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Names the children that are waiting for a restart, which will not happen now.
     fn cancel_restarts(&mut self) {
+        // A restart of the supervisor itself has not reached the children after the starting one.
+        let is_own_restart = matches!(self.activity, Activity::StartAll { .. })
+            && !self.is_first_run
+            && matches!(self.stop_cause(), Some(ExitCause::Shutdown));
+        let mut is_unreached = false;
+
         let mut next = self.children.first().filter(|_| !self.children.all_run());
         while let Some(child) = next {
             next = self.children.later(child);
             let status = self.children.get(child).map(|child| child.status());
             match status {
                 Some(Status::Restarting | Status::AwaitingGroup) => {
+                    self.command_drain(DrainCommand::CancelRestart { child })
+                }
+                Some(Status::Starting) => is_unreached = is_own_restart,
+                Some(Status::Stopped) if is_unreached && !self.is_held(child) => {
                     self.command_drain(DrainCommand::CancelRestart { child })
                 }
                 Some(Status::Ended) => self.cancel_renewal(child),

@@ -119,6 +119,7 @@ pub enum Request<H> {
     /// child's group.
     TerminateAlone(ChildKey),
     /// Like `TerminateAlone`, but a child that awaits its group keeps its place and its queue.
+    /// It fails with `Restarting` for any child that waits for its own restart.
     TerminateForRestart(ChildKey),
     /// Starts a child that does not run.
     RestartChild(Target),

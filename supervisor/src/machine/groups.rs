@@ -44,7 +44,7 @@ impl<H, R: Reason> Machine<H, R> {
         let mut next = self.children.last();
         while let Some(key) = next.filter(|key| !self.is_group_end(*key, origin)) {
             next = self.children.earlier(key);
-            if self.is_stopped(key) {
+            if self.is_stopped(key) && !self.is_held(key) {
                 self.await_group(key, now);
             }
         }

@@ -26,6 +26,7 @@
 // - `together`: stopping or killing all children concurrently.
 // - `settling`: leaving a child stopped, and the automatic shutdown that may follow.
 // - `draining`: the order of intake, work in flight and the other children in every stop.
+// - `holding`: keeping a child stopped for a shutdown plan, or after an abort.
 // - `needs`: restarts that wait for a child's dependencies.
 // - `renewal`: recycling of children that have not failed.
 // - `own_restart`: closing the addresses of children that will not be restarted.
@@ -49,6 +50,7 @@ mod exceeded;
 mod extras;
 mod flags;
 mod groups;
+mod holding;
 mod intensity;
 #[cfg(debug_assertions)]
 mod invariants;
@@ -81,6 +83,7 @@ pub use event::{CallId, Event, Request, Target};
 pub use exceeded::Exceeded;
 pub use extras::Extras;
 pub use flags::{Escalation, Flags};
+pub(crate) use holding::Hold;
 pub use intensity::{Intensity, Resolution};
 pub use reason::{ExitClass, Reason};
 pub use renewal::Due;

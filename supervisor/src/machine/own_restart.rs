@@ -10,9 +10,11 @@
 //! the specification. With a stop command, *permanent* means that another incarnation follows, and
 //! *temporary* means that none follows automatically.
 
+use super::draining::DrainCommand;
+use super::supervisor::Activity;
 use super::{
     ChildKey, ChildRole, Command, Escalation, ExitCause, ExitClass, Machine, Mark, Reason, Restart,
-    RestartDecision,
+    RestartDecision, Status,
 };
 
 impl<H, R: Reason> Machine<H, R> {
@@ -24,6 +26,21 @@ impl<H, R: Reason> Machine<H, R> {
         if let Some(cause) = self.exit_cause().cloned() {
             self.close_addresses_without_instance(&cause);
         }
+    }
+
+    /// Returns whether another attempt follows if the start that is under way fails.
+    pub(crate) fn retries_start(&self) -> bool {
+        match self.activity {
+            Activity::RestartOne { .. } | Activity::StartGroup { .. } => true,
+            Activity::StartAll { .. } => !self.is_first_run,
+            Activity::StartForCall { before, .. } => before == Some(Status::AwaitingGroup),
+            _ => false,
+        }
+    }
+
+    /// Records that this supervisor's first start is part of a restart above it, and so is retried.
+    pub(crate) fn expect_retry_of_start(&mut self) {
+        self.is_first_run = false;
     }
 
     /// Returns whether this child will be restarted after the supervisor exits with this cause.
@@ -40,7 +57,9 @@ impl<H, R: Reason> Machine<H, R> {
             },
         };
         let is_specified = |key| self.children.get(key).is_some_and(|c| c.is_specified);
-        self.own_restart.decide(class) == RestartDecision::Restart && is_specified(key)
+        self.own_restart.decide(class) == RestartDecision::Restart
+            && is_specified(key)
+            && !self.is_held(key)
     }
 
     /// Returns the restart type for a child that stops because the supervisor exits.
@@ -65,12 +84,14 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Closes the address of a child that has exited, if the supervisor is shutting down and the
-    /// child will not be restarted.
+    /// child will not be restarted. If it will be, its messages wait for that.
     pub(super) fn close_address_if_last(&mut self, key: ChildKey) {
-        if let Some(cause) = self.stop_cause()
-            && self.is_finished_with(key)
-            && !self.will_restart(key, cause)
-        {
+        let Some(cause) = self.stop_cause().filter(|_| self.is_finished_with(key)) else {
+            return;
+        };
+        if self.will_restart(key, cause) {
+            self.command_drain(DrainCommand::AwaitRestart { child: key });
+        } else {
             self.close_address(key);
         }
     }
@@ -91,7 +112,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    fn close_address(&mut self, child: ChildKey) {
+    pub(super) fn close_address(&mut self, child: ChildKey) {
         let mark = Mark::Stopped;
         self.command(Command::Mark { child, mark });
     }

@@ -61,6 +61,8 @@ pub(super) struct Renewals {
     latest: Option<(ChildKey, u64)>,
     /// The incarnations that were asked earlier, and exit when their tasks have ended.
     deferred: BTreeMap<ChildKey, u64>,
+    /// The message counts of the actors that are starting.
+    handled_at_start: BTreeMap<ChildKey, u64>,
 }
 
 #[derive(Debug)]
@@ -69,22 +71,30 @@ struct Watched {
     /// The timer for the next check.
     timer: Timer,
     old_at: Option<Duration>,
-    /// The address's message count at the first measurement of this incarnation.
+    /// The address's message count at the start of this incarnation, or else at its first
+    /// measurement.
     handled_before: Option<u64>,
     is_due: Option<Due>,
 }
 
 impl ChildSpec {
-    fn recycle(&self) -> Option<&Recycle> {
+    pub(crate) fn recycle(&self) -> Option<&Recycle> {
         self.extras.as_ref()?.recycle.as_ref()
     }
 }
 
 impl<H, R: Reason> Machine<H, R> {
+    /// Records the message count of an actor before its start. It may have handled a whole backlog
+    /// by the first measurement.
+    pub(crate) fn note_handled_at_start(&mut self, key: ChildKey, handled: u64) {
+        self.renewals.handled_at_start.insert(key, handled);
+    }
+
     /// Schedules the first renewal check for an incarnation that has just started.
     pub(super) fn expect_renewal(&mut self, key: ChildKey, now: Duration) {
         // The child's renewal is complete, so a later failure must not hold up the next one.
         self.renewals.latest.take_if(|(latest, _)| *latest == key);
+        let handled_before = self.renewals.handled_at_start.remove(&key);
 
         let random_share = SPREAD * share(self.random.next_u64());
         let Some(child) = self.children.get(key) else {
@@ -116,7 +126,7 @@ impl<H, R: Reason> Machine<H, R> {
             generation,
             timer,
             old_at,
-            handled_before: None,
+            handled_before,
             is_due: None,
         };
         self.renewals.watched.insert(key, watched);
@@ -125,6 +135,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Cancels the renewal checks of a child.
     pub(super) fn forget_renewal(&mut self, key: ChildKey) {
         self.renewals.deferred.remove(&key);
+        self.renewals.handled_at_start.remove(&key);
         if let Some(Watched { timer, .. }) = self.renewals.watched.remove(&key) {
             self.command(Command::CancelTimer { timer });
         }
@@ -150,10 +161,11 @@ impl<H, R: Reason> Machine<H, R> {
         let generation = watched.generation;
         let is_due = watched.is_due;
 
+        let has_turn = self.renewals.latest == Some((key, generation));
         let is_meant = |child: &super::Child<H, R>| {
             let is_current = child.generation == generation && child.status() == Status::Running;
-            // A change of specification may have removed the setting.
-            is_current && child.spec.recycle().is_some()
+            // A change of specification may have removed the setting, but cannot cancel a renewal.
+            is_current && (has_turn || child.spec.recycle().is_some())
         };
         if !self.children.get(key).is_some_and(is_meant) {
             self.renewals.watched.remove(&key);
@@ -161,7 +173,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
 
         // The child has been asked, and the measurement finds out whether it defers its renewal.
-        if self.renewals.latest == Some((key, generation)) {
+        if has_turn {
             let child = key;
             self.command(Command::Measure { child, generation });
             return self.look_again(key, now);

@@ -5,7 +5,8 @@ use std::time::Duration;
 use super::settling::Settles;
 use super::supervisor::{Activity, DeadlinePurpose};
 use super::{
-    AdminError, Answer, ChildKey, Command, ExitCause, Machine, Mark, Reason, Report, Status,
+    AdminError, Answer, ChildKey, Command, ExitCause, Machine, Mark, Reason, Report, Restart,
+    Status,
 };
 
 impl<H, R: Reason> Machine<H, R> {
@@ -15,6 +16,12 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     fn start_all_from(&mut self, next: Option<ChildKey>, now: Duration) {
+        let mut next = next;
+        while let Some(key) = next.filter(|key| self.is_held(*key)) {
+            next = self.children.later(key);
+            self.settle(key, Settles::Otherwise, now);
+        }
+
         match next {
             Some(starting) => {
                 self.activity = Activity::StartAll { starting };
@@ -32,10 +39,13 @@ impl<H, R: Reason> Machine<H, R> {
         // A child that has been terminated or added since the failure may be left out.
         let mut next = next;
         while let Some(key) = next
-            && let Some(child) = self.children.get(key)
-            && child.status() != Status::AwaitingGroup
+            && let Some(status) = self.children.get(key).map(|child| child.status())
+            && (status != Status::AwaitingGroup || self.is_held(key))
         {
             next = self.children.later(key);
+            if status == Status::AwaitingGroup {
+                self.settle(key, Settles::Otherwise, now);
+            }
         }
 
         match next {
@@ -163,6 +173,11 @@ impl<H, R: Reason> Machine<H, R> {
         child.count_failure(now);
         let id = child.spec.id.clone();
         let generation = child.generation;
+
+        // Recycling starts a temporary child again, but no failure does.
+        let is_final = reason.is_permanent()
+            || (child.spec.restart == Restart::Temporary
+                && self.is_asked_to_renew(key, generation - 1));
         self.report(
             key,
             Report::StartFailed {
@@ -193,7 +208,7 @@ impl<H, R: Reason> Machine<H, R> {
             }
             // Retrying a permanent failure would only use up the shared intensity. The rest of a
             // group starts without the child, as it would if the child had declined.
-            Activity::RestartOne { .. } | Activity::StartGroup { .. } if reason.is_permanent() => {
+            Activity::RestartOne { .. } | Activity::StartGroup { .. } if is_final => {
                 let later = self
                     .children
                     .later(key)

@@ -9,13 +9,14 @@ use treewarden_base::random::Random;
 use super::children::Children;
 use super::command::TimerSubject;
 use super::draining::{Drain, DrainCommand};
+use super::holding::Holds;
 use super::intensity::RestartLog;
 use super::needs::{Pause, Until};
 use super::renewal::Renewals;
 use super::together::Together;
 use super::{
     AdminError, Answer, CallId, Child, ChildCounts, ChildKey, ChildSpec, Command, Event, ExitCause,
-    Flags, Reason, Report, Request, Restart, SpecError, Status, Strategy, Timer,
+    Flags, Reason, Report, Request, Restart, SpecError, Status, Strategy, Target, Timer,
 };
 
 /// The sans-I/O state machine of a supervisor. See the [module](super) for the order of calls.
@@ -29,7 +30,7 @@ pub struct Machine<H, R> {
     pub(super) restart_log: RestartLog,
     /// The restart type of this supervisor. See [`set_own_restart`](Self::set_own_restart).
     pub(super) own_restart: Restart,
-    /// Whether this is the supervisor's first incarnation.
+    /// Whether this is the supervisor's first incarnation, and no retry follows if its start fails.
     pub(super) is_first_run: bool,
     pub(super) random: Random,
     /// The deadline of the activity, if it has one.
@@ -43,6 +44,7 @@ pub struct Machine<H, R> {
     pub(super) renewals: Renewals,
     pub(super) drain: Drain<R>,
     pub(super) together: Together,
+    pub(super) holds: Holds,
     /// Whether a child has stopped permanently during the shutdown, and released its channels.
     pub(super) has_released_child: bool,
     inbox: VecDeque<Message<H>>,
@@ -197,6 +199,7 @@ impl<H, R: Reason> Machine<H, R> {
             renewals: Renewals::default(),
             drain: Drain::new(),
             together: Together::default(),
+            holds: Holds::default(),
             has_released_child: false,
             inbox: VecDeque::new(),
             commands: VecDeque::new(),
@@ -445,17 +448,7 @@ impl<H, R: Reason> Machine<H, R> {
                 generation,
                 missing,
             }),
-            // While a requested shutdown only drains, the activity is none of these. Calls are then
-            // still served, because the work in flight may depend on them.
-            Event::Call { call, request } => match self.activity {
-                Activity::Drain { .. }
-                | Activity::StopAll { .. }
-                | Activity::StopTogether { .. }
-                | Activity::Ended => {
-                    self.reply(call, Err(AdminError::ShuttingDown));
-                }
-                _ => self.inbox.push_back(Message::Call { call, request }),
-            },
+            Event::Call { call, request } => self.receive_call(call, request),
             Event::WorkAwaited => self.handle_work_awaited(),
             Event::Shutdown => self.request_shutdown(now),
             Event::Kill => self.begin_kill(now),
@@ -469,6 +462,23 @@ impl<H, R: Reason> Machine<H, R> {
         #[cfg(debug_assertions)]
         if !self.is_sweeping() {
             self.check_invariants();
+        }
+    }
+
+    /// Queues a call, or rejects it if the supervisor is stopping its children.
+    fn receive_call(&mut self, call: CallId, request: Request<H>) {
+        if let Request::TerminateChild(Target::Key(key)) = request {
+            self.stop_ahead_of_turn(key, call);
+        }
+
+        // While a requested shutdown only drains, the activity is none of these. Calls are then
+        // still served, because the work in flight may depend on them.
+        match self.activity {
+            Activity::Drain { .. }
+            | Activity::StopAll { .. }
+            | Activity::StopTogether { .. }
+            | Activity::Ended => self.reply(call, Err(AdminError::ShuttingDown)),
+            _ => self.inbox.push_back(Message::Call { call, request }),
         }
     }
 
@@ -573,6 +583,7 @@ impl<H, R: Reason> Machine<H, R> {
         if self.stop_cause().is_some() && self.is_finished_with(key) {
             self.cancel_renewal(key);
         }
+        self.answer_ahead_of_turn(key);
 
         match status {
             Status::Starting => self.handle_start_failed(key, reason, now),
@@ -713,6 +724,10 @@ impl<H, R: Reason> Machine<H, R> {
         self.cancel_backoff(key);
         self.forget_renewal(key);
         if let Some(child) = self.children.remove(key) {
+            // The supervisor's next incarnation restores a specified child, with its hold.
+            if !child.is_specified {
+                self.lift_hold(key);
+            }
             let restarts = child.restarts;
             let role = child.spec.role;
             self.removed.push_back((key, child));

@@ -358,9 +358,10 @@ impl Spawned {
     /// use `spawn_with_token`. The [report](crate::ShutdownReport) names each dropped future, and
     /// is not clean if one has exceeded its timeout.
     ///
-    /// A restart, a supervisor that gives up and [`abort`](Self::abort) do not wait for a future
-    /// without the tree's token, because nothing has asked it to return. `Tree::cancel_on_stop`
-    /// lets the tree cancel your own token, so that such a future also has its time at a failure.
+    /// A restart, recycling, a supervisor that gives up and [`abort`](Self::abort) do not wait for
+    /// a future without the tree's token, because nothing has asked it to return. Such a future
+    /// also has its time at a failure during a shutdown or its [plan](crate::ShutdownPlan), and if
+    /// `Tree::cancel_on_stop` lets the tree cancel your own token.
     ///
     /// # Default
     ///
@@ -392,7 +393,8 @@ impl Spawned {
         self
     }
 
-    /// Stops the child, without waiting for it. It is not restarted.
+    /// Stops the child, without waiting for it. It is not restarted. A running child is stopped at
+    /// once, even while its supervisor starts or stops a sibling.
     pub fn abort(&self) {
         match &self.0 {
             Handle::Restarted { control, tree, .. } => {

@@ -19,8 +19,10 @@ use treewarden_base::duration::capped;
 use treewarden_runtime::plumbing::{Contained, contain};
 
 use super::Tree;
+use crate::driver::SupervisorCell;
 use crate::error::CallError;
 use crate::events::report::ShutdownReport;
+use crate::machine::Hold;
 
 /// The runbook names this target, so it does not follow the path of the module.
 const LOG_TARGET: &str = "treewarden_supervisor::plan";
@@ -107,6 +109,10 @@ impl ShutdownPlan {
     /// By the end of the phase the stop has been requested, even if the child has not exited; the
     /// shutdown of the tree waits for it. A child that is not running counts as stopped. An unknown
     /// child is [reported](PhaseReport::not_found).
+    ///
+    /// Siblings in one phase are all asked at once, but their supervisor starts the shutdown
+    /// timeout of each only when the previous one has exited. While the plan runs, a restart of the
+    /// child's group or supervisor does not start the child again.
     pub fn child(self, path: impl Into<Arc<str>>) -> Self {
         self.step(path.into(), Step::Child)
     }
@@ -127,18 +133,19 @@ impl ShutdownPlan {
     /// things.
     ///
     /// This method is not cancel safe. Dropping the future cancels the current actions and skips
-    /// the rest.
+    /// the rest. The tree then keeps running, without the children that the plan has stopped.
     pub async fn run(self, tree: &Tree) -> PlanReport {
-        let cell = &tree.cell;
-        cell.begin_grace_period();
-
-        // A child that a phase stops may stall, and belongs in the report of the tree.
-        cell.begin_record();
+        let _running = Running::on(&tree.cell);
+        let holder = Arc::new(());
+        let hold = Hold::While(Arc::downgrade(&holder));
 
         let mut phases = Vec::new();
         for phase in self.phases {
-            phases.push(phase.run(tree).await);
+            phases.push(phase.run(tree, &hold).await);
         }
+
+        // The parent may restart a subtree at once, and that incarnation has all its children.
+        let _holder = tree.cell.is_root().then_some(holder);
         PlanReport {
             phases,
             tree: tree.shutdown().await,
@@ -146,10 +153,26 @@ impl ShutdownPlan {
     }
 }
 
+/// Tells a supervisor that a plan is running, until it is dropped.
+struct Running<'c>(&'c SupervisorCell);
+
+impl<'c> Running<'c> {
+    fn on(cell: &'c SupervisorCell) -> Self {
+        cell.begin_plan();
+        Running(cell)
+    }
+}
+
+impl Drop for Running<'_> {
+    fn drop(&mut self) {
+        self.0.end_plan();
+    }
+}
+
 impl Phase {
     /// Runs the steps concurrently, until all have finished or the deadline has passed. The
     /// remaining steps are dropped on return.
-    async fn run(self, tree: &Tree) -> PhaseReport {
+    async fn run(self, tree: &Tree, hold: &Hold) -> PhaseReport {
         let began = Instant::now();
         let deadline = began + capped(self.deadline);
 
@@ -162,7 +185,7 @@ impl Phase {
             .map(|(position, (name, step))| async move {
                 let outcome = match step {
                     Step::Action(action) => run_action(Contained::new(action, name.clone())).await,
-                    Step::Child => stop_child(tree, &name).await,
+                    Step::Child => stop_child(tree, &name, hold).await,
                 };
                 (position, name, outcome)
             })
@@ -213,9 +236,12 @@ async fn run_action(mut action: Contained<Action, Arc<str>>) -> Outcome {
     .await
 }
 
-async fn stop_child(tree: &Tree, path: &str) -> Outcome {
+async fn stop_child(tree: &Tree, path: &str, hold: &Hold) -> Outcome {
     let stopped = match (tree.cell.locate(tree.below(path)), path.rsplit_once('/')) {
-        (Some((cell, key)), _) => Tree { cell }.terminate_child(key).await,
+        (Some((cell, key)), _) => {
+            cell.core.locked().machine.hold(key, hold.clone());
+            Tree { cell }.terminate_child(key).await
+        }
 
         // The call shows whether the child is missing because its supervisor has exited.
         (None, None) => tree.terminate_child(path).await,
@@ -225,7 +251,8 @@ async fn stop_child(tree: &Tree, path: &str) -> Outcome {
         },
     };
     match stopped {
-        // A supervisor that is shutting down stops its children anyway.
+        // A supervisor that is shutting down stops its children anyway. The hold outlasts its
+        // restart.
         Ok(()) | Err(CallError::ShuttingDown) => Outcome::Done,
         Err(error) => {
             tracing::warn!(target: LOG_TARGET, path, %error, "a child that the shutdown plan names was not stopped");

@@ -135,6 +135,16 @@ pub(crate) fn failing(id: &'static str, log: &Log, failures: &Arc<Mutex<u32>>) -
     })
 }
 
+/// Returns a task whose cleanup takes this long.
+pub(crate) fn slow_to_stop(id: &'static str, cleanup: Duration) -> Child {
+    Child::task(id, move |cx| async move {
+        cx.ready();
+        cx.cancelled().await;
+        tokio::time::sleep(cleanup).await;
+        Ok::<(), Failure>(())
+    })
+}
+
 pub(crate) fn system() -> System {
     System::new("test")
 }

@@ -165,6 +165,9 @@ impl Core {
                     tracing::error!(path = %cell.path, %error, "the supervisor restarts without one of its children");
                 }).ok(),
             };
+            if let Some((removed, restored)) = key.zip(self.initial[index].1) {
+                self.machine.pass_hold(removed, restored);
+            }
         }
         let order: Vec<_> = self.initial.iter().filter_map(|(_, key)| *key).collect();
         self.machine.reorder(&order);

@@ -8,7 +8,7 @@ use std::sync::{Arc, Weak};
 
 use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::plumbing::{Contained, contain};
-use treewarden_runtime::{ActorRef, Dispatcher, ExitReason, Failure, Panic, Suspect};
+use treewarden_runtime::{ActorRef, AddressState, Dispatcher, ExitReason, Failure, Panic, Suspect};
 
 use super::numbers::number_in;
 use super::{Core, Message};
@@ -36,6 +36,20 @@ pub(crate) struct ChildEntry {
     pub(crate) is_watched: bool,
     /// The exit reason of an overdue incarnation. Kept until it is reported.
     pub(super) late_exit: Option<Box<ExitReason>>,
+    /// Whether it is an actor that handles its queue when it is stopped.
+    pub(super) drains: bool,
+    pub(super) backlog: Backlog,
+}
+
+/// The state of the queue of an actor that drains. A shutdown report names the actor if that queue
+/// is lost.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Backlog {
+    /// No message waits for a restart.
+    None,
+    AwaitsRestart,
+    /// The child has been reported as unfinished since its last start.
+    Reported,
 }
 
 impl ChildEntry {
@@ -85,7 +99,27 @@ impl ChildEntry {
             is_overdue: false,
             is_watched: child.options.budget.is_some(),
             late_exit: None,
+            drains: child.options.drain && child.options.has_mailbox,
+            backlog: Backlog::None,
         })
+    }
+
+    /// Sets the state of the child's address, or of all addresses in its subtree.
+    pub(crate) fn mark(&mut self, state: AddressState) {
+        if state != AddressState::Restarting {
+            self.report_lost_backlog();
+        } else if self.drains && self.backlog == Backlog::None {
+            self.backlog = Backlog::AwaitsRestart;
+        }
+        self.kind.mark(state);
+    }
+
+    /// Reports the messages that wait for a restart which will not happen.
+    fn report_lost_backlog(&mut self) {
+        if self.backlog == Backlog::AwaitsRestart && self.kind.may_have_work() {
+            self.backlog = Backlog::Reported;
+            self.observer.log.note_unfinished(self.path());
+        }
     }
 
     /// Returns the address of a child that is an actor.
@@ -125,6 +159,7 @@ impl ChildEntry {
 
 impl Drop for ChildEntry {
     fn drop(&mut self) {
+        self.report_lost_backlog();
         self.kind.retire();
         let kind = std::mem::replace(&mut self.kind, Box::new(Dropped));
         drop(Contained::new(kind, self.observer.log.blame(self.path())));

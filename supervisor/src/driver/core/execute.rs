@@ -5,16 +5,17 @@ use std::sync::Arc;
 
 use treewarden_runtime::host::{Life, Observer};
 use treewarden_runtime::plumbing::contain;
-use treewarden_runtime::{ExitReason, Failure, NodeReading, Panic};
+use treewarden_runtime::{AddressState, ExitReason, Failure, NodeReading, Panic};
 
+use super::entry::Backlog;
 use super::{ChildEntry, Core, Message};
 use crate::driver::SupervisorCell;
 use crate::error::{GaveUp, StartError};
 use crate::events::occurrence::in_words;
 use crate::events::report::{ShutdownReport, TreeEvent, state_of};
 use crate::machine::{
-    Answer, ChildKey, Command, DrainCommand, Escalation, ExitCause, Mark, Output, Reason, Report,
-    Restart,
+    Answer, ChildKey, ChildRole, Command, DrainCommand, Escalation, ExitCause, Mark, Output,
+    Reason, Report, Restart,
 };
 use crate::policy::Memory;
 
@@ -51,14 +52,14 @@ impl Core {
             match command {
                 Command::Start { child, generation } => self.start(child, generation),
                 Command::Stop { child, .. } => self.stop(cell, child),
-                Command::Kill { child, .. } => self.with(child, |entry| entry.kind.kill()),
+                Command::Kill { child, .. } => self.kill(cell, child),
                 Command::SetOwnRestart { child, restart } => self.with(child, |entry| {
                     if let Some(supervisor) = entry.supervisor() {
                         supervisor.set_own_restart(restart);
                     }
                 }),
                 Command::Look { child, generation } => self.look(cell, child, generation),
-                Command::Renew { child, .. } => self.with(child, |entry| entry.kind.renew()),
+                Command::Renew { child, .. } => self.renew(child),
                 Command::Measure { child, generation } => self.measure(cell, child, generation),
                 Command::Mark { child, mark } => self.mark(cell, child, mark),
                 Command::DiscardQueue { child } => {
@@ -109,6 +110,12 @@ impl Core {
 
     fn execute_drain(&mut self, cell: &SupervisorCell, command: DrainCommand) {
         match command {
+            DrainCommand::AwaitRestart { child } => self.with(child, |entry| {
+                // Only a drain closes the mailbox.
+                if entry.drains {
+                    entry.mark(AddressState::Restarting);
+                }
+            }),
             DrainCommand::StopWork => {
                 // The tokens come first, because they decide whether the work gets its time.
                 cell.cancel_tokens();
@@ -145,19 +152,21 @@ impl Core {
         if mark == Mark::Stopped {
             self.release_if_last(cell, child);
         }
-        self.with(child, |entry| entry.kind.mark(state_of(mark)));
+        self.with(child, |entry| entry.mark(state_of(mark)));
     }
 
     fn start(&mut self, child: ChildKey, generation: u64) {
         if generation == 1 {
             self.assign_key(child);
         }
+        self.prepare_start(child, generation);
         let spec = self.machine.child(child).map(|child| child.spec());
         let (restart, shutdown) = spec
             .map(|spec| (spec.restart, spec.shutdown))
             .unwrap_or_default();
         self.with(child, |entry| {
             entry.is_overdue = false;
+            entry.backlog = Backlog::None;
             let ordered = catch_unwind(AssertUnwindSafe(|| {
                 entry.kind.configure(restart, shutdown);
                 entry.kind.start(generation);
@@ -176,6 +185,28 @@ impl Core {
             }
         });
         self.confirm_start_of_spawned(child, generation);
+    }
+
+    /// Exchanges what a subtree and the recycling of an actor must know before a start.
+    fn prepare_start(&mut self, key: ChildKey, generation: u64) {
+        let Some(child) = self.machine.child(key) else {
+            return;
+        };
+
+        // A subtree that was added or restored may first start as part of a restart.
+        if generation == 1
+            && child.spec().role == ChildRole::Supervisor
+            && self.machine.retries_start()
+            && let Some(subtree) = child.handle().supervisor()
+        {
+            subtree.core.locked().machine.expect_retry_of_start();
+        }
+
+        if child.spec().recycle().is_some()
+            && let Some(host) = child.handle().kind.host()
+        {
+            self.machine.note_handled_at_start(key, host.handled());
+        }
     }
 
     fn measure(&mut self, cell: &SupervisorCell, child: ChildKey, generation: u64) {

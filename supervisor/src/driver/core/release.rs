@@ -8,6 +8,7 @@
 use std::sync::atomic::Ordering;
 
 use super::Core;
+use super::entry::Backlog;
 use crate::driver::SupervisorCell;
 use crate::machine::{ChildKey, Restart};
 
@@ -61,12 +62,13 @@ impl Core {
     }
 
     /// Adds a child that gets no chance to finish to the shutdown report, unless it has no work.
-    pub(super) fn note_unfinished(&self, cell: &SupervisorCell, key: ChildKey) {
+    pub(super) fn note_unfinished(&mut self, cell: &SupervisorCell, key: ChildKey) {
         if let Some(child) = self.machine.child(key)
             && child.spec().has_time_to_finish()
             && child.handle().kind.may_have_work()
         {
             cell.log.note_unfinished(child.handle().path());
+            self.with(key, |entry| entry.backlog = Backlog::Reported);
         }
     }
 }

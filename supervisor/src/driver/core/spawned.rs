@@ -8,7 +8,7 @@ use treewarden_base::sync::MutexExt;
 use super::Core;
 use crate::driver::SupervisorCell;
 use crate::driver::control::{Control, Wait};
-use crate::machine::{ChildKey, ChildRole, Event, ExitCause, Request, Target};
+use crate::machine::{ChildKey, ChildRole, Event, ExitCause, Hold, Request, Target};
 
 impl Core {
     /// Executes a stop command. A spawned future or a subtree first learns why it is stopped.
@@ -19,8 +19,8 @@ impl Core {
 
         if let Some(control) = child.handle().kind.spawned() {
             // Only a future without a token uses this, once the stop below reaches it. After a
-            // failure, nothing has asked such a future to return, so it is not awaited.
-            let wait = if control.requests.locked().is_aborted {
+            // failure or for recycling, nothing has asked it to return, so it is not awaited.
+            let wait = if control.requests.locked().is_aborted || Self::stops_for_recycling(cell) {
                 Wait::No
             } else if self.stops_for_failure(cell) {
                 Wait::Interrupted {
@@ -40,6 +40,8 @@ impl Core {
             subtree
                 .parent_has_failure
                 .store(is_failure, Ordering::SeqCst);
+            let is_recycled = Self::stops_for_recycling(cell);
+            subtree.is_recycled.store(is_recycled, Ordering::SeqCst);
             // If the subtree never starts again, its children's values can be dropped as they stop.
             if self.is_last_stop(cell, key) {
                 subtree.is_last.store(true, Ordering::SeqCst);
@@ -48,6 +50,34 @@ impl Core {
         }
 
         self.with(key, |entry| entry.kind.stop());
+    }
+
+    /// Executes a command to exit for recycling. A subtree first learns why it is stopped.
+    pub(super) fn renew(&mut self, key: ChildKey) {
+        self.with(key, |entry| {
+            if let Some(subtree) = entry.supervisor() {
+                subtree.is_recycled.store(true, Ordering::SeqCst);
+            }
+            entry.kind.renew();
+        });
+    }
+
+    /// Executes a kill command. A kill of the supervisor denies a spawned future its shutdown time.
+    pub(super) fn kill(&mut self, cell: &SupervisorCell, key: ChildKey) {
+        if matches!(self.machine.stop_cause(), Some(ExitCause::Killed))
+            && let Some(entry) = self.machine.child(key).map(|child| child.handle())
+            && let Some(control) = entry.kind.spawned()
+            && !entry.is_overdue
+            && !control.requests.locked().is_aborted
+        {
+            self.note_unfinished(cell, key);
+        }
+        self.with(key, |entry| entry.kind.kill());
+    }
+
+    /// Returns whether the supervisor stops only because it or an ancestor is recycled.
+    fn stops_for_recycling(cell: &SupervisorCell) -> bool {
+        cell.is_recycled.load(Ordering::SeqCst) && cell.grace_period().is_none()
     }
 
     /// Returns whether the supervisor is stopping its children because of a failure that the
@@ -95,6 +125,7 @@ impl Core {
             });
         }
         if requests.is_aborted {
+            self.machine.hold(key, Hold::Permanent);
             let call = self.detached_call(Request::TerminateChild(Target::Key(key)));
             self.machine.handle(call, self.now());
         }

@@ -1,0 +1,132 @@
+//! The steps of a shutdown plan that stop children.
+
+use std::future::pending;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout};
+use treewarden_supervisor::{Backoff, Child, Restart, Shutdown, ShutdownPlan, Supervisor, Tree};
+
+use crate::common::{Log, Order, actor, puppet, settle, slow_to_stop, system};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+async fn start(supervisor: Supervisor) -> Tree {
+    supervisor.start(&system()).await.expect("it starts")
+}
+
+async fn fail(tree: Tree, path: &str) {
+    actor(&tree, path).tell(Order::Fail).await.expect("it runs");
+    settle().await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn siblings_in_one_phase_stop_concurrently() {
+    let ids = ["http", "grpc", "queue"];
+    let children = ids.map(|id| slow_to_stop(id, 4 * SECOND));
+    let tree = start(Supervisor::one_for_one("app").children(children)).await;
+
+    let plan = ShutdownPlan::new().phase("intake", 5 * SECOND);
+    let report = ids.into_iter().fold(plan, ShutdownPlan::child);
+    let report = report.run(&tree).await;
+    assert!(report.is_clean(), "{report}");
+    assert_eq!(report.phases[0].took, 4 * SECOND);
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_sibling_leaves_only_its_own_step_unfinished() {
+    let log = Log::default();
+    let children = [slow_to_stop("slow", 4 * SECOND), puppet("quick", &log)];
+    let tree = start(Supervisor::one_for_one("app").children(children)).await;
+
+    let plan = ShutdownPlan::new().phase("intake", SECOND);
+    let plan = plan.child("slow").child("quick").phase("wait", 60 * SECOND);
+    let report = plan.action("wait", sleep(10 * SECOND)).run(&tree).await;
+    assert_eq!(report.phases[0].unfinished, ["slow".into()]);
+    assert!(report.tree.is_clean(), "{report}");
+    assert_eq!(log.take(), "+quick -quick");
+}
+
+#[tokio::test(start_paused = true)]
+async fn restart_of_a_subtree_leaves_out_a_stopped_child() {
+    for restart in [Restart::Permanent, Restart::Temporary] {
+        for is_in_backoff in [true, false] {
+            let log = Log::default();
+            let front = Supervisor::one_for_one("front")
+                .intensity(0, SECOND)
+                .child(puppet("a", &Log::default()))
+                .child(puppet("consumer", &log).restart(restart));
+            let front = Child::from(front).backoff(Backoff::constant(SECOND));
+            let tree = start(Supervisor::one_for_one("app").child(front)).await;
+            let a = actor(&tree, "front/a");
+
+            let plan = ShutdownPlan::new().phase("intake", SECOND);
+            let mut plan = plan.child("front/consumer").phase("drain", 60 * SECOND);
+            if is_in_backoff {
+                fail(tree.clone(), "front/a").await;
+            } else {
+                plan = plan.action("fail", fail(tree.clone(), "front/a"));
+            }
+            let report = plan.action("wait", sleep(10 * SECOND)).run(&tree).await;
+            assert!(report.is_clean(), "{report}");
+            assert_eq!(log.take(), "+consumer -consumer");
+            assert_eq!(a.incarnation(), 2);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn group_restart_leaves_out_a_stopped_child() {
+    let log = Log::default();
+    let children = [puppet("a", &Log::default()), puppet("consumer", &log)];
+    let tree = start(Supervisor::one_for_all("app").children(children)).await;
+
+    let plan = ShutdownPlan::new().phase("intake", SECOND);
+    let plan = plan.child("consumer").phase("drain", SECOND);
+    let plan = plan.action("fail", fail(tree.clone(), "a"));
+    assert!(plan.run(&tree).await.is_clean());
+    assert_eq!(log.take(), "+consumer -consumer");
+}
+
+#[tokio::test(start_paused = true)]
+async fn subtree_that_ran_a_plan_restarts_with_all_its_children() {
+    let log = Log::default();
+    let sub = Supervisor::one_for_one("sub").child(puppet("a", &log));
+    let tree = start(Supervisor::one_for_one("app").child(sub)).await;
+
+    let plan = ShutdownPlan::new().child("a");
+    let sub = tree.supervisor("sub").unwrap();
+    let running = tokio::spawn(async move { plan.run(&sub).await });
+    running.await.unwrap();
+    settle().await;
+    assert_eq!(log.take(), "+a -a +a");
+}
+
+#[tokio::test(start_paused = true)]
+async fn dropped_plan_does_not_affect_later_restarts() {
+    let log = Log::default();
+    let endless = Child::spawned("loop", pending::<()>).shutdown(Shutdown::Timeout(30 * SECOND));
+    let children = [puppet("a", &log), puppet("b", &log), endless];
+    let tree = start(Supervisor::one_for_all("app").children(children)).await;
+    let plan = ShutdownPlan::new().child("b").action("hang", pending());
+    assert!(timeout(SECOND, plan.run(&tree)).await.is_err());
+
+    let began = Instant::now();
+    fail(tree.clone(), "a").await;
+    assert_eq!(tree.count_children().await.unwrap().active, 3);
+    assert_eq!(began.elapsed(), Duration::ZERO);
+    assert!(tree.shutdown().await.unfinished.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn stop_of_a_child_in_its_backoff_reports_the_lost_queues() {
+    let log = Log::default();
+    let a = puppet("a", &log).backoff(Backoff::constant(SECOND));
+    let children = [a, puppet("writer", &log).drain(true)];
+    let tree = start(Supervisor::rest_for_one("app").children(children)).await;
+    fail(tree.clone(), "a").await;
+    let writer = actor(&tree, "writer");
+    writer.tell(Order::Note("queued")).await.unwrap();
+
+    let report = ShutdownPlan::new().child("a").run(&tree).await;
+    assert_eq!(report.tree.unfinished, ["/app/writer".into()]);
+}
