@@ -135,9 +135,9 @@ async fn action_in_a_backoff_warns_that_the_queue_is_lost() {
     }
     settle().await;
 
-    let restart = tree.system().actions_at("/app/a").remove(0);
-    assert!(restart.effect.ends_with("One message waits: it is lost."));
-    restart.act(ActionOrder::by("eve")).await.unwrap();
+    let stop = tree.system().actions_at("/app/a").pop().unwrap();
+    assert!(stop.effect.ends_with("One message waits: it is lost."));
+    stop.act(ActionOrder::by("eve")).await.unwrap();
     settle().await;
     assert_eq!(tree.system().dead_letters().total(), 1);
 }
@@ -192,4 +192,36 @@ async fn restart_that_meets_the_failure_of_a_sibling_stays_in_the_group() {
 
     sleep(Duration::from_secs(120)).await;
     assert_eq!(tree.count_children().await.unwrap().active, 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn restart_does_not_end_the_retries_of_a_child() {
+    let failures = Arc::new(Mutex::new(0));
+    let db = failing("db", &Log::default(), &failures);
+    let db = db.backoff(Backoff::constant(Duration::from_secs(10)));
+    let app = Supervisor::one_for_one("app").child(db);
+    let tree = app.start(&system()).await.unwrap();
+    let restart = tree.system().actions_at("/app/db").remove(0);
+
+    *failures.lock().unwrap() = 2;
+    actor(&tree, "db").tell(Order::Fail).await.unwrap();
+    settle().await;
+    assert_eq!(verbs(&tree, "/app/db"), ["stop"]);
+    assert!(restart.act(ActionOrder::by("eve")).await.is_err());
+    sleep(Duration::from_secs(60)).await;
+    assert_eq!(tree.count_children().await.unwrap().active, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn offers_name_what_is_lost_permanently() {
+    let a = puppet("a", &Log::default()).backoff(Backoff::constant(Duration::from_secs(60)));
+    let app = Supervisor::one_for_all("app").children([a, Supervisor::dynamic("sub").into()]);
+    let tree = app.start(&system()).await.unwrap();
+    let effect = |path| tree.system().actions_at(path).remove(0).effect;
+    assert!(effect("/app/a").contains("If the start fails, it stays stopped"));
+    assert!(effect("/app/sub").contains("added at run time are removed"));
+
+    actor(&tree, "a").tell(Order::Fail).await.unwrap();
+    settle().await;
+    assert!(effect("/app/a").contains("removed permanently"));
 }

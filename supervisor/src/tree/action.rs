@@ -15,9 +15,13 @@ use crate::driver::core::ChildEntry;
 use crate::error::CallError;
 use crate::machine::{ChildKey, ChildRole, Request, Restart, Status};
 
-/// The refusal of an action that would cancel the restart of a group.
-const GROUP_RESTARTS: &str =
-    "the child has failed in the meantime, and its group is being restarted; nothing was changed";
+/// The refusal of an action that would cancel a restart, although its offer did not mention that.
+const IS_RESTARTING: &str =
+    "the child has failed in the meantime, and is being restarted; nothing was changed";
+
+/// The effect of a cancelled group restart on the siblings that cannot be started again.
+const REMOVED_SIBLINGS: &str =
+    "Futures and servers that were spawned among them are removed permanently.";
 
 /// The properties of a child that determine its available actions.
 #[derive(Clone, Copy, Debug)]
@@ -74,6 +78,13 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
         ),
     };
 
+    let losses = match facts.role {
+        ChildRole::Supervisor => format!(
+            " Descendants that were added at run time are removed, and the queued messages of the others may be lost.{queue}"
+        ),
+        ChildRole::Worker => queue,
+    };
+
     if facts.status == Status::Stopped {
         let start = (Verb::Start, format!("Starts {with_whom}."));
         return is_kept.then_some(start).into_iter().collect();
@@ -82,7 +93,7 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
     // A stop cancels the restart of the group, and a start would bring back only this child.
     if facts.status == Status::Restarting && facts.has_group {
         let stop = format!(
-            "Cancels the restart of {with_whom}, and of the siblings that wait for it. They stay stopped until each is started explicitly, or their supervisor restarts.{queue}"
+            "Cancels the restart of {with_whom}, and of the siblings that wait for it. They stay stopped until each is started explicitly, or their supervisor restarts. {REMOVED_SIBLINGS}{losses}"
         );
         return vec![(Verb::StopWithGroup, stop)];
     }
@@ -98,21 +109,24 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
     // A stop waits for the start. If that fails, the stop meets a restart of the group.
     if facts.status == Status::Starting && facts.has_group {
         let stop = format!(
-            "Stops {with_whom} once the start has ended. {afterwards} If the start fails, the siblings that wait for it stay stopped too.{queue}"
+            "Stops {with_whom} once the start has ended. {afterwards} If the start fails, the siblings that wait for it stay stopped too. {REMOVED_SIBLINGS}{losses}"
         );
         return vec![(Verb::StopWithGroup, stop)];
     }
 
-    let stop = format!("Stops {with_whom}, in order. {afterwards}{queue}");
+    let stop = format!("Stops {with_whom}, in order. {afterwards}{losses}");
     let restart = match facts.status {
         Status::AwaitingGroup => format!(
             "Starts {with_whom} ahead of its group. It still restarts with the group, even if this start fails."
         ),
         _ => format!(
-            "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted.{queue}"
+            "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted. If the start fails, it stays stopped.{losses}"
         ),
     };
-    let restart = is_kept.then_some((Verb::Restart, restart));
+
+    // A restart would replace the supervisor's retries with a single attempt.
+    let can_restart = is_kept && facts.status != Status::Restarting;
+    let restart = can_restart.then_some((Verb::Restart, restart));
     restart.into_iter().chain([(Verb::Stop, stop)]).collect()
 }
 
@@ -191,7 +205,7 @@ impl Tree {
     async fn terminate_alone(&self, request: Request<ChildEntry>) -> Result<(), Failure> {
         match self.cell.call(request).await {
             Ok(_) => Ok(()),
-            Err(CallError::Restarting) => Err(Failure::msg(GROUP_RESTARTS)),
+            Err(CallError::Restarting) => Err(Failure::msg(IS_RESTARTING)),
             Err(error) => Err(error.into()),
         }
     }
