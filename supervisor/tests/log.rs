@@ -79,3 +79,31 @@ async fn panicking_display_of_an_error_fails_only_its_child() {
         ]
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn warnings_of_an_ignored_setting_are_limited() {
+    let log = LogCapture::start(Level::WARN);
+    let tree = Supervisor::dynamic("app").start(&system()).await.unwrap();
+    for _ in 0..30 {
+        let child = Child::future("loop", std::future::pending).drain(true);
+        tree.start_child(child).await.unwrap();
+    }
+    assert_eq!(messages(&log).len(), 10);
+}
+
+#[tokio::test(start_paused = true)]
+async fn settings_for_another_kind_of_child_are_logged() {
+    let future = Child::future("a", std::future::pending);
+    let children = [
+        future.queue_on_own_restart(treewarden_supervisor::QueueFate::DeadLetters),
+        #[cfg(all(unix, feature = "process"))]
+        crate::common::puppet("a", &crate::common::Log::default())
+            .recycle(treewarden_supervisor::Recycle::new().process_memory(1)),
+    ];
+    for child in children {
+        let log = LogCapture::start(Level::WARN);
+        let app = Supervisor::one_for_one("app").child(child);
+        app.start(&system()).await.unwrap();
+        assert_eq!(messages(&log).len(), 1);
+    }
+}

@@ -208,3 +208,51 @@ async fn open_connections_get_the_shutdown_time_of_a_change() {
     let report = tree.shutdown().await;
     assert!(report.is_clean(), "{report}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn busy_servers_take_turns_at_the_free_slots() {
+    let tree = start(Supervisor::one_for_one("app").children_max(3 + 4)).await;
+    let log = Log::default();
+    let names = ["a", "b", "c"];
+    let clients = names.map(|name| {
+        let (clients, listener) = mpsc::channel(1000);
+        let log = log.clone();
+        tree.serve(name, listener, move |millis, _| {
+            log.note(name);
+            sleep(Duration::from_millis(millis))
+        });
+        clients
+    });
+    settle().await;
+
+    // The first connections differ in length, so that the slots become free one at a time.
+    for number in 0..1000 {
+        for clients in &clients {
+            clients.try_send((3 + 3 * number).min(12)).unwrap();
+        }
+    }
+    sleep(SECOND).await;
+    let accepted = log.take();
+    let counts = names.map(|name| accepted.matches(name).count());
+    assert!(counts.iter().all(|count| *count > 50), "{counts:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn copy_of_a_server_stops_while_it_waits_for_the_listener() {
+    let (_clients, listener) = mpsc::channel::<()>(1);
+    let server = Child::server("tcp", listener, |(), _| async {});
+    let copies = ["a", "b"].map(|id| Supervisor::one_for_one(id).child(server.clone()));
+    let tree = start(Supervisor::one_for_one("app").children(copies.map(Child::from))).await;
+    let report = tree.shutdown().await;
+    assert!(report.is_clean(), "{report}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn server_does_not_warn_of_a_dispatcher_that_it_inherits() {
+    let log = LogCapture::start(Level::WARN);
+    let server = Child::server("tcp", backlog(1), |_, _| async {});
+    let sub = Child::from(Supervisor::one_for_one("sub").child(server));
+    let sub = sub.dispatcher(treewarden_runtime::Dispatcher::OwnThread);
+    start(Supervisor::one_for_one("app").child(sub)).await;
+    assert!(log.take().is_empty());
+}

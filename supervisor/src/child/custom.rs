@@ -34,7 +34,9 @@ impl CustomKind {
             named @ Dispatcher::Dispatcher(_) => {
                 let runtime = context.system.runtime(named);
                 runtime
-                    .inspect_err(|error| warn_of_ignored(&path, "dispatcher", &error.to_string()))
+                    .inspect_err(|error| {
+                        warn_of_ignored(&context.log, &path, "dispatcher", &error.to_string())
+                    })
                     .ok()
             }
             _ => None,

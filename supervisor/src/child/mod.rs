@@ -315,7 +315,10 @@ impl Child {
     ///
     /// If the factory does not link its actor, the supervisor does. The actors that the child has
     /// linked below itself during its start get the child's [`shutdown`](Self::shutdown) time to
-    /// end after it, so that their names are free for the next incarnation.
+    /// end after it, so that their names are free for the next incarnation. One that still drains
+    /// then is killed. If another actor that is linked to the given cell fails, the child's actor
+    /// is stopped, and is killed after the same time. Both times are five seconds if the child has
+    /// no shutdown timeout.
     ///
     /// **A drain does not empty the queue of a ractor `Factory`.** It moves the jobs from the
     /// mailbox into that queue. The factory's workers then finish their current jobs, and the
@@ -402,12 +405,14 @@ impl Child {
     /// then killed: see [`GroupKilled`].
     #[cfg(all(unix, feature = "process"))]
     pub fn process(id: impl Into<Arc<str>>, process: Process) -> Self {
-        Self::placed(id, move |context, _| {
+        let mut child = Self::placed(id, move |context, _| {
             Ok(Box::new(process::ProcessKind::new(
                 context,
                 process.clone(),
             )))
-        })
+        });
+        child.options.is_process = true;
+        child
     }
 
     /// Creates a child of a custom kind. The blueprint is called when the child is added to a

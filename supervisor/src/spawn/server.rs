@@ -21,7 +21,7 @@ use super::{Outcome, Spawned};
 use crate::child::{TaskContext, TaskFuture};
 use crate::driver::SupervisorCell;
 use crate::driver::core::Core;
-use crate::spec::{Child, warn_of_ignored};
+use crate::spec::Child;
 use crate::tree::Tree;
 
 /// The delay after a failed accept. It does not grow, because file descriptors are available again
@@ -104,7 +104,7 @@ impl Tree {
     ///   error or panic is logged, and has no other effect.
     /// - **While the supervisor is [full](crate::Supervisor::children_max)**, the server accepts
     ///   nothing, so clients wait in the socket's backlog. That limit also counts the server and
-    ///   the other children. By default, there is no limit.
+    ///   the other children. Servers that wait take turns. By default, there is no limit.
     /// - **When an accept fails**, for example for lack of file descriptors, the server logs the
     ///   error and tries again after 50 ms.
     /// - **When the tree shuts down**, the server stops first, and closes the listener. The token
@@ -145,15 +145,10 @@ impl Child {
     {
         let id = id.into();
         let server = Server::new(&id, listener, handler);
-        let child = Self::placed(id, move |context, site| {
+        let mut child = Self::placed(id, move |context, site| {
             let runtime = match &context.options.dispatcher {
                 // An unknown name fails the start of the accept loop.
                 named @ Dispatcher::Dispatcher(_) => context.system.runtime(named).ok(),
-                Dispatcher::OwnThread => {
-                    let reason = "its connections outlive that thread; use a named dispatcher";
-                    warn_of_ignored(&context.path, "Dispatcher::OwnThread", reason);
-                    None
-                }
                 _ => None,
             };
             let recipe = server.clone().recipe(site.supervisor(), runtime);
@@ -165,6 +160,7 @@ impl Child {
                 None,
             ))
         });
+        child.options.is_server = true;
         child.supervised_as_spawned(Stops::ByToken).intake()
     }
 }
@@ -220,7 +216,13 @@ impl<L: Listener> Server<L> {
             return;
         };
         let runtime = runtime.as_ref().unwrap_or(&cell.work_runtime);
-        let mut listener = self.listener.lock().await;
+
+        // Another copy of this child may be using the listener.
+        let mut listener = tokio::select! {
+            biased;
+            () = cx.cancelled() => return,
+            listener = self.listener.lock() => listener,
+        };
 
         // The connections are asked to return when this loop is stopped, killed or crashes.
         let stop_all = CancellationToken::new();
@@ -348,6 +350,8 @@ async fn vacancy(cell: &SupervisorCell, path: &str) {
         );
     }
 
+    // If all waiting servers were woken, the scheduler would pick the same winner each time.
+    let _turn = cell.vacancy_turn.lock().await;
     poll_fn(|cx| {
         let mut core = cell.core.locked();
         if !core.is_full() {

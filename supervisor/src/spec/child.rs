@@ -10,9 +10,9 @@ use treewarden_runtime::{Dispatcher, Failure, HandlerBudget, Mailbox, Panic};
 
 use super::kind::{ChildContext, ChildKind, ChildOptions};
 use crate::driver::ChildSite;
-use crate::events::tree_log::Blame;
-use crate::machine::{Backoff, ChildSpec, QueueFate, Restart, Shutdown};
-use crate::policy::{Need, Recycle};
+use crate::events::tree_log::{Blame, TreeLog};
+use crate::machine::{Backoff, ChildRole, ChildSpec, QueueFate, Restart, Shutdown};
+use crate::policy::{Memory, Need, Recycle};
 
 type Blueprint =
     Arc<dyn Fn(ChildContext, &ChildSite<'_>) -> Result<Box<dyn ChildKind>, Failure> + Send + Sync>;
@@ -157,7 +157,8 @@ impl Child {
     /// within a second. Events and snapshots name the missing dependency.
     ///
     /// Only restarts wait: the first start fails if a dependency is missing, and a running child is
-    /// not stopped when one becomes unavailable.
+    /// not stopped when one becomes unavailable. A restart for a sibling's failure does not wait
+    /// either. If that start fails, the child's next attempt waits.
     ///
     /// ```
     /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
@@ -200,10 +201,14 @@ impl Child {
     /// - **A future starts again from its beginning.** A task is
     ///   [notified](crate::TaskContext::cancelled) and has no deadline. A plain or spawned future
     ///   is dropped, so a job that takes longer than its age restarts forever and never finishes.
+    /// - **A subtree is stopped and started again.** Its children have only their shutdown time,
+    ///   and those added at run time are removed. Its spawned futures without a token are dropped.
+    ///   To lose no message, recycle its actors instead.
     /// - **A supervisor recycles one child at a time**, apart from deferred ones, and the ages vary
     ///   by up to 10%. If a pool has no other available worker, messages wait for the recycled one.
     /// - An actor's `stop` or `drain` takes precedence, and its restart type then applies.
-    /// - Recycling does not count as a restart, or toward any limit.
+    /// - Recycling does not count as a restart, or toward any limit. If the next start fails, a
+    ///   temporary child is removed, and any other child is restarted.
     pub fn recycle(mut self, recycle: Recycle) -> Self {
         self.spec.extras_mut().recycle = Some(recycle);
         self
@@ -307,37 +312,53 @@ impl Child {
 
 impl Child {
     /// Logs each setting that this kind of child cannot honor.
-    pub(crate) fn warn_of_ignored_settings(&self, path: &str) {
+    pub(crate) fn warn_of_ignored_settings(&self, path: &str, log: &TreeLog) {
+        let warn = |setting, reason| warn_of_ignored(log, path, setting, reason);
         let options = &self.options;
+        let recycle = self.spec.recycle();
+
+        let memory = recycle.and_then(|recycle| recycle.memory.as_ref());
+        let has_own_memory = options.is_process || options.is_custom;
+        if matches!(memory, Some((_, Memory::Own))) && !has_own_memory {
+            let reason = "it applies only to a process; use `Recycle::memory`";
+            warn("Recycle::process_memory", reason);
+        }
         if options.has_mailbox {
             return;
         }
 
-        let recycle = self
-            .spec
-            .extras
-            .as_ref()
-            .and_then(|extras| extras.recycle.as_ref());
-        let counts_messages = recycle.is_some_and(|recycle| recycle.messages.is_some());
-        let wants_thread = options.dispatcher == Dispatcher::OwnThread;
         if options.is_mailbox_set {
-            warn_of_ignored(path, "mailbox", FOR_ACTORS);
+            warn("mailbox", FOR_ACTORS);
         }
         if options.budget.is_some() {
-            warn_of_ignored(path, "handler_budget", FOR_ACTORS);
+            warn("handler_budget", FOR_ACTORS);
         }
         if options.drain && !options.has_foreign_mailbox {
-            warn_of_ignored(path, "drain", FOR_ACTORS);
+            warn("drain", FOR_ACTORS);
         }
-        if counts_messages && !options.is_custom {
-            warn_of_ignored(path, "Recycle::messages", FOR_ACTORS);
+        if recycle.is_some_and(|recycle| recycle.messages.is_some()) && !options.is_custom {
+            warn("Recycle::messages", FOR_ACTORS);
         }
-        if wants_thread && options.has_foreign_tasks {
-            warn_of_ignored(
-                path,
-                "Dispatcher::OwnThread",
-                "other code spawns its tasks; use a named dispatcher",
-            );
+
+        // A subtree applies these to all its queues. Only a value other than the default was set.
+        if self.spec.role == ChildRole::Worker && !options.is_custom {
+            let reason = "it has no queue that outlives a restart";
+            if self.spec.queue_on_own_restart != QueueFate::Keep {
+                warn("queue_on_own_restart", reason);
+            }
+            if self.spec.queue_on_group_restart != QueueFate::DeadLetters {
+                warn("queue_on_group_restart", reason);
+            }
+        }
+
+        if options.dispatcher == Dispatcher::OwnThread {
+            if options.has_foreign_tasks {
+                let reason = "other code spawns its tasks; use a named dispatcher";
+                warn("Dispatcher::OwnThread", reason);
+            } else if options.is_server {
+                let reason = "its connections outlive that thread; use a named dispatcher";
+                warn("Dispatcher::OwnThread", reason);
+            }
         }
     }
 }
@@ -346,8 +367,11 @@ const FOR_ACTORS: &str =
     "it applies only to an actor; in a subtree or a pool, set it on each actor";
 
 #[cold]
-pub(crate) fn warn_of_ignored(path: &str, setting: &str, reason: &str) {
-    tracing::warn!(path, "{path} ignores its setting `{setting}`: {reason}");
+pub(crate) fn warn_of_ignored(log: &TreeLog, path: &str, setting: &str, reason: &str) {
+    // A dynamic supervisor may start thousands of children from one specification.
+    if !path.contains('#') || log.repeats().admit(path, "ignored a setting") {
+        tracing::warn!(path, "{path} ignores its setting `{setting}`: {reason}");
+    }
 }
 
 impl fmt::Debug for Child {

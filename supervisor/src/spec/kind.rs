@@ -46,6 +46,8 @@ pub(crate) struct ChildOptions {
     pub(crate) has_foreign_tasks: bool,
     /// Whether the program implements the kind, which may then count its messages.
     pub(crate) is_custom: bool,
+    pub(crate) is_process: bool,
+    pub(crate) is_server: bool,
     pub(crate) is_mailbox_set: bool,
     pub(crate) mailbox: Mailbox,
     pub(crate) dispatcher: Dispatcher,

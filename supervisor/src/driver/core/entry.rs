@@ -73,7 +73,7 @@ impl ChildEntry {
             path: Arc::clone(&path),
             log: cell.log.clone(),
         });
-        child.warn_of_ignored_settings(&path);
+        child.warn_of_ignored_settings(&path, &cell.log);
         let mut options = child.options.clone();
         if options.dispatcher == Dispatcher::Caller {
             options.dispatcher = cell.dispatcher.clone();
