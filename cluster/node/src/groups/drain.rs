@@ -59,6 +59,9 @@ const GRACE_PERIOD: Duration = Duration::from_millis(250);
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
+/// The interval at which a flush checks that a member is reachable, or repeats a failed request.
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
 /// A request between the two sides of a stop.
 #[derive(Serialize, Deserialize)]
 enum Request {
@@ -210,7 +213,11 @@ pub(super) fn is_serving<'a>(
             target: target.clone(),
             reply,
         };
-        let answer = there.ask(question).run().await;
+        let answer = there
+            .ask(question)
+            .context(MessageContext::new())
+            .run()
+            .await;
         if let Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) = answer {
             note_without_flush(directory, node);
         }
@@ -221,7 +228,7 @@ pub(super) fn is_serving<'a>(
 // The side of the actor that stops.
 
 /// Waits until every reachable node has confirmed its messages to the local actors with these
-/// names, or with `None` to all of them.
+/// names, or with `None` to all of them. The caller must limit the time.
 async fn flush(directory: &Directory, names: Option<Vec<String>>, awaiting: Awaiting) {
     let Some(links) = directory.links() else {
         return;
@@ -247,36 +254,50 @@ async fn flush_member(
         return sleep(GRACE_PERIOD).await;
     }
 
-    let node = links.id();
-    let version = directory.with(|state| state.replica.version_of(&node));
-    let there = links.remote::<Request>(member, TARGET).on(Lane::Control);
-    let asking = there.ask(|confirmed| {
-        Request::Flush(Flush {
-            node,
-            version,
-            names: names.map(<[String]>::to_vec),
-            awaits_replies: awaiting == Awaiting::Replies,
-            confirmed,
-        })
-    });
+    let is_reachable = || directory.with(|state| state.replica.is_reachable(member));
+    loop {
+        let node = links.id();
+        let version = directory.with(|state| state.replica.version_of(&node));
+        let there = links.remote::<Request>(member, TARGET).on(Lane::Control);
+        let asking = there.ask(|confirmed| {
+            Request::Flush(Flush {
+                node,
+                version,
+                names: names.map(<[String]>::to_vec),
+                awaits_replies: awaiting == Awaiting::Replies,
+                confirmed,
+            })
+        });
 
-    let mut asking = pin!(asking.run());
-    while directory.with(|state| state.replica.is_reachable(member)) {
-        match timeout(10 * CHECK_INTERVAL, &mut asking).await {
-            Err(_elapsed) => {}
-            Ok(Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget))) => {
+        // The deadline of a handler that stops the node must not end the flush.
+        let mut asking = pin!(asking.context(MessageContext::new()).run());
+        let answer = loop {
+            if !is_reachable() {
+                return;
+            }
+            if let Ok(answer) = timeout(RETRY_INTERVAL, &mut asking).await {
+                break answer;
+            }
+        };
+
+        match answer {
+            Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) => {
                 note_without_flush(directory, member);
                 return sleep(GRACE_PERIOD).await;
             }
             // The link has reached a limit of one of the two nodes. A later request can succeed.
-            Ok(Err(
+            Err(
                 RemoteAskError::NotOpened(_)
                 | RemoteAskError::TooManyAsks { .. }
                 | RemoteAskError::Ask(AskError::Refused),
-            )) => return sleep(GRACE_PERIOD).await,
+            ) => {}
+            // The member's messages use other connections than the request.
+            Err(RemoteAskError::NotConnected | RemoteAskError::Ask(AskError::Disconnected))
+                if links.is_called_by(member) => {}
             // After any other error, one of the two nodes has lost its links.
-            Ok(_) => return,
+            _ => return,
         }
+        sleep(RETRY_INTERVAL).await;
     }
 }
 

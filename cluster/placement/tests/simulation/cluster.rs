@@ -6,16 +6,18 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 use treewarden_base::random::{Random, mix};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::NodeConfig;
 use treewarden_cluster::agent::{Agent, AgentHandle};
 use treewarden_cluster::membership::{Config, State};
-use treewarden_cluster::node::Key;
+use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::LinkConfig;
+use treewarden_runtime::MessageContext;
 use treewarden_runtime::plumbing::YieldNow;
 
-use super::network::Network;
+use super::network::{Network, wake};
 use super::process::Process;
 use super::program::{Job, Journal, LEADER, Program, Term, WORKERS, Worker};
 use super::trace::Trace;
@@ -26,6 +28,12 @@ const BUSY_ROUND: Duration = Duration::from_millis(5);
 const IDLE_ROUND: Duration = Duration::from_millis(40);
 /// The virtual time after which a wait fails the test.
 const WAIT_MAX: Duration = Duration::from_secs(120);
+
+/// Runs a task as a handler does after the deadline of its message has passed.
+pub(super) async fn past_deadline<T>(task: impl Future<Output = T>) -> T {
+    let context = MessageContext::new().with_deadline(Instant::now());
+    context.scope(task).await
+}
 
 /// What a machine runs.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -62,6 +70,7 @@ pub(super) struct Cluster {
     pub(super) journal: Arc<Journal>,
     /// The settings of the nodes that start from now on.
     pub(super) links: LinkConfig,
+    pub(super) preset: Preset,
     pub(super) members_min: Option<usize>,
     pub(super) publishes_candidacies: bool,
     /// Whether the next node starts without seeds, and so founds the cluster.
@@ -87,6 +96,7 @@ impl Cluster {
                 ..Journal::default()
             }),
             links: LinkConfig::default(),
+            preset: Preset::Lan,
             members_min: None,
             publishes_candidacies: true,
             founds: false,
@@ -212,6 +222,7 @@ impl Cluster {
         let mut config = NodeConfig::new("test", format!("n{machine}"))
             .listen(address)
             .seeds(seeds)
+            .preset(self.preset)
             .links(self.links.clone())
             .key(Key::from_bytes([7; 32]))
             .plaintext_links_on_loopback();
@@ -318,6 +329,22 @@ impl Cluster {
         for to in &self.addresses {
             let from = self.addresses[machine].ip();
             self.network.set_tcp_cut(from, to.ip(), is_stalled);
+        }
+    }
+
+    /// Returns the sockets of all current TCP connections.
+    pub(super) fn sockets(&self) -> Vec<u64> {
+        self.network.state.locked().ends.keys().copied().collect()
+    }
+
+    /// Resets the connections of these sockets.
+    pub(super) fn reset(&mut self, sockets: &[u64]) {
+        let mut state = self.network.state.locked();
+        let ends = state.ends.iter_mut();
+        for (_, end) in ends.filter(|(socket, _)| sockets.contains(socket)) {
+            end.is_reset = true;
+            wake(&mut end.reader);
+            wake(&mut end.writer);
         }
     }
 

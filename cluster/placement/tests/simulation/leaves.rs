@@ -5,10 +5,11 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
+use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::{Lane, LinkCount, RemoteRef, RemoteTellError};
 
-use super::cluster::{Cluster, Kind, SECOND};
-use super::program::{Job, WORKERS, Worker};
+use super::cluster::{Cluster, Kind, SECOND, past_deadline};
+use super::program::{Job, Program, WORKERS, Worker};
 use super::routes::three_nodes;
 
 /// Returns the reference with which `caller` reaches the worker of `host`.
@@ -185,4 +186,76 @@ fn member_that_once_had_no_free_channel_confirms_a_later_leave() {
     let accepted = cluster.join(telling);
     assert!(accepted > 0);
     assert_eq!(cluster.journal.counted.load(Ordering::Relaxed), accepted);
+}
+
+/// More tells than a mailbox holds, and fewer than a link accepts for it.
+const BACKLOG: u64 = 3000;
+
+fn two_idle_nodes() -> Cluster {
+    let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+    (0..2).for_each(|machine| cluster.start(machine, Kind::Plain));
+    cluster.run_for(3 * SECOND);
+    cluster
+}
+
+/// The stops that wait for the tells of other nodes.
+#[derive(Clone, Copy, Debug)]
+enum Exit {
+    Shutdown,
+    Leave,
+    Retire,
+    DrainOfWorker,
+}
+
+impl Exit {
+    const ALL: [Self; 4] = [
+        Self::Shutdown,
+        Self::Leave,
+        Self::Retire,
+        Self::DrainOfWorker,
+    ];
+
+    async fn run(self, Program { node, .. }: Program) {
+        match self {
+            Self::Shutdown => node.shutdown().await,
+            Self::Leave => node.leave().await.unwrap(),
+            Self::Retire => _ = node.retire(SECOND).await,
+            Self::DrainOfWorker => {
+                let members = node.groups().members::<Job>(WORKERS);
+                let workers = Vec::from_iter(members.into_iter().map(ActorHandle::from));
+                let worker = workers.iter().find_map(ActorHandle::local).unwrap();
+                worker.drain();
+                worker.closed().await;
+            }
+        }
+    }
+}
+
+#[test]
+fn deadline_of_a_handler_does_not_cut_its_stop_short() {
+    for exit in Exit::ALL {
+        let mut cluster = two_idle_nodes();
+        cluster.note(format!("{exit:?}"));
+        cluster.send_backlog(1, 0, 2 * SECOND, BACKLOG);
+        cluster.on(0, |program| past_deadline(exit.run(program)));
+        cluster.until_counted(BACKLOG);
+    }
+}
+
+#[test]
+fn stop_waits_for_tells_after_a_reset_of_other_connections() {
+    for exit in Exit::ALL {
+        let mut cluster = two_idle_nodes();
+        cluster.note(format!("{exit:?}"));
+
+        // The tells open their own connection.
+        let control_lanes = cluster.sockets();
+        cluster.send_backlog(1, 0, 2 * SECOND, BACKLOG);
+        let stopping = cluster.spawn(0, exit.run(cluster.program(0).clone()));
+        cluster.run_for(SECOND / 5);
+        cluster.reset(&control_lanes);
+
+        cluster.join(stopping);
+        cluster.until_counted(BACKLOG);
+    }
 }

@@ -7,9 +7,9 @@ use tokio::time::Instant;
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::{Actor, AskError, Context, Failure, Reply};
+use treewarden_runtime::{Actor, AskError, Context, Failure, MessageContext, Reply};
 
-use super::cluster::{Cluster, Kind, SECOND};
+use super::cluster::{Cluster, Kind, SECOND, past_deadline};
 
 const NAME: &str = "desk";
 
@@ -92,4 +92,16 @@ fn refusal_of_a_running_holder_is_returned_at_once() {
             assert!(began.elapsed() < SECOND / 2, "{:?}", began.elapsed());
         });
     }
+}
+
+#[test]
+fn refusal_is_returned_at_once_to_a_handler_past_its_deadline() {
+    started().on(1, async |program| {
+        let desk = program.node.groups().named(NAME);
+        let began = Instant::now();
+        let ask = desk.ask(Msg::Refuse).context(MessageContext::new());
+        let refused = past_deadline(ask.into_future()).await;
+        assert_eq!(refused, Err(RemoteAskError::Ask(AskError::Dead)));
+        assert!(began.elapsed() < SECOND / 2, "{:?}", began.elapsed());
+    });
 }

@@ -45,7 +45,8 @@ impl Links {
 
 impl Shared {
     /// Returns whether a node has an open link to this one.
-    pub(super) fn is_called_by(&self, node: &NodeId) -> bool {
+    #[doc(hidden)]
+    pub fn is_called_by(&self, node: &NodeId) -> bool {
         let callers = self.callers.locked();
         let is_caller = |lane| callers.contains_key(&(node.clone(), lane));
         Lane::ALL.into_iter().any(is_caller)

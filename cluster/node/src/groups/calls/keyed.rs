@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 use treewarden_base::random::fresh_seed;
 use treewarden_runtime::{
-    AskError, Reply,
+    AskError, MessageContext, Reply,
     routing::{AskTerms, hash_of},
     wire::{self, Import, ReplySource, Site},
 };
@@ -232,8 +232,10 @@ impl<M: RemoteMessage> OfKey<M> {
         let host = links.remote::<Turn>(&host, &turn_target(&self.name));
         drop(links);
 
+        // A tell has no deadline, so its turn must not inherit that of a handler.
         let key = self.key.to_string();
-        let answer = host.ask(|granted| Turn { key, granted }).run().await;
+        let asking = host.ask(|granted| Turn { key, granted });
+        let answer = asking.context(MessageContext::new()).run().await;
         answer != Err(AskError::Refused.into())
     }
 

@@ -6,6 +6,7 @@ use treewarden_cluster::remote::RemoteTellError;
 use treewarden_runtime::{AskError, Mailbox};
 
 use super::*;
+use crate::simulation::cluster::past_deadline;
 
 #[test]
 fn busy_key_slows_its_senders_and_no_other_key() {
@@ -39,6 +40,21 @@ fn busy_key_slows_its_senders_and_no_other_key() {
         });
         assert_eq!(game.notes("busy"), Vec::from_iter(0..TELLS));
     }
+}
+
+#[test]
+fn busy_key_slows_a_handler_that_is_past_its_deadline() {
+    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(4)));
+    let room = game.rooms(0).of("busy");
+    let telling = past_deadline(async move {
+        for number in 0..6000 {
+            room.tell(Msg::Work(4 * MILLISECOND, number)).await.unwrap();
+        }
+    });
+
+    let mut telling = game.cluster.spawn(0, telling);
+    game.cluster.run_for(10 * SECOND);
+    assert!(telling.try_recv().is_err(), "the sender must wait");
 }
 
 #[test]

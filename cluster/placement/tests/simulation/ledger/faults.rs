@@ -8,7 +8,7 @@ use super::Run;
 use super::actors::{BACK, Call, Clerk, FRONT, Handling, SINGLETON};
 use super::book::{End, Severity};
 use super::callers::Route;
-use crate::simulation::cluster::{SECOND, Stop};
+use crate::simulation::cluster::{SECOND, Stop, past_deadline};
 
 struct Fault {
     /// The mildest run in which it can happen.
@@ -122,7 +122,7 @@ impl Run {
         }
         let for_stop = site.clone();
         self.cluster.on(machine, async move |program| {
-            program.node.shutdown().await;
+            past_deadline(program.node.shutdown()).await;
             for_stop.workers().shutdown().await;
         });
         self.cluster.stop(machine, order);
@@ -144,7 +144,7 @@ impl Run {
 
         let for_leave = site.clone();
         self.cluster.on(machine, async move |program| {
-            program.node.leave().await.unwrap();
+            past_deadline(program.node.leave()).await.unwrap();
             sleep(SECOND).await;
             for_leave.stop_calling();
             for_leave.workers().shutdown().await;
