@@ -7,7 +7,7 @@
 
 use std::{
     marker::PhantomData,
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, Weak},
 };
 
 use treewarden_base::sync::MutexExt;
@@ -112,15 +112,16 @@ impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
     ) -> Result<impl FnOnce(Reply<T>) -> M + Send + Unpin + use<M, T>, RemoteAskError> {
         let mut state = self.state.locked();
         state.attempt += 1;
-        let attempt = Attempt {
+        let attempt = Arc::new_cyclic(|myself| Attempt {
+            myself: myself.clone(),
             number: state.attempt,
             site: self.site,
             can_repeat: self.can_repeat,
             state: self.state.clone(),
-        };
+        });
         drop(state);
 
-        let copy = wire::receive(Arc::new(attempt), || M::decode(&self.bytes));
+        let copy = wire::receive(attempt, || M::decode(&self.bytes));
         let copy = Box::new(copy.map_err(RemoteAskError::from_encode)?);
         let state = self.state.clone();
         Ok(move |reply| {
@@ -131,8 +132,10 @@ impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
     }
 }
 
-/// Receives the answers to one copy of the request.
+/// Receives the answers to one copy of the request. Its replies keep it alive, because a receiver
+/// takes a dropped importer for a link that has ended.
 struct Attempt<T: Send + 'static> {
+    myself: Weak<Self>,
     number: u64,
     site: Site,
     can_repeat: bool,
@@ -141,7 +144,7 @@ struct Attempt<T: Send + 'static> {
 
 impl<T: Send + 'static> Attempt<T> {
     /// Passes on the answer to the copy's reply with this number.
-    fn answer(self, reply_number: u64, answer: Result<Vec<u8>, AskError>) {
+    fn answer(&self, reply_number: u64, answer: Result<Vec<u8>, AskError>) {
         // A copy that was never queued can be dropped after the next attempt has begun.
         let mut state = self.state.locked();
         if state.attempt != self.number {
@@ -177,10 +180,7 @@ impl<T: Send + 'static> Attempt<T> {
 
 impl<T: Send + 'static> Import for Attempt<T> {
     fn import(&self, number: u64) -> ReplySource {
-        let attempt = Self {
-            state: self.state.clone(),
-            ..*self
-        };
+        let attempt = self.myself.upgrade().expect("the decoder holds it");
         Box::new(move |answer| attempt.answer(number, answer))
     }
 

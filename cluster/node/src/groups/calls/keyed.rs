@@ -408,6 +408,8 @@ pub struct OpenReplies {
     /// The number of the ask, if the message has no other reply.
     ask: OnceLock<u64>,
     deadline: OnceLock<Instant>,
+    /// The way back to the callers. It is dropped when their link ends.
+    importer: Option<Weak<dyn Import>>,
 }
 
 impl OpenReplies {
@@ -420,7 +422,8 @@ impl OpenReplies {
 
     /// Returns whether a caller may still wait for one of the replies.
     pub fn are_awaited(&self, now: Instant) -> bool {
-        self.deadline.get().is_none_or(|deadline| now < *deadline)
+        let is_linked = (self.importer.as_ref()).is_none_or(|weak| weak.strong_count() > 0);
+        is_linked && self.deadline.get().is_none_or(|deadline| now < *deadline)
     }
 }
 
@@ -458,8 +461,12 @@ impl<M: RemoteMessage> RemoteMessage for KeyedCall<M> {
         let ask = u64::from_le_bytes(*ask);
         let (key, message) = split_key(bytes).ok_or_else(invalid)?;
 
-        let replies = Arc::<OpenReplies>::default();
-        let (message, count) = wire::count_replies(|| match wire::importer() {
+        let importer = wire::importer();
+        let replies = Arc::new(OpenReplies {
+            importer: importer.as_ref().map(Arc::downgrade),
+            ..OpenReplies::default()
+        });
+        let (message, count) = wire::count_replies(|| match importer {
             _ if millis == NO_MESSAGE => Ok(None),
             Some(importer) => {
                 let replies = replies.clone();

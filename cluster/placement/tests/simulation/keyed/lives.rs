@@ -4,6 +4,7 @@ use tokio::time::Instant;
 use treewarden_runtime::{AskError, Mailbox};
 
 use super::*;
+use crate::simulation::cluster::Stop;
 
 #[test]
 fn call_that_races_with_a_stop_reaches_the_next_actor() {
@@ -324,6 +325,31 @@ fn reply_whose_ask_was_dropped_keeps_no_actor() {
         });
         game.cluster.run_for(SECOND);
         assert_eq!(game.gauge(0, "keyed_actors"), 0, "caller {caller}");
+    }
+}
+
+#[test]
+fn reply_to_a_node_that_is_gone_keeps_no_actor() {
+    for is_graceful in [true, false] {
+        let mut game = Game::new(2);
+        game.configure = |keyed| keyed.idle_timeout(SECOND);
+        game.cluster.start(1, Kind::Plain);
+        game.start(0);
+        game.until_balanced(1);
+
+        let room = game.rooms(1).of("a");
+        let asking = async move { room.ask(|reply| Msg::Defer(600 * SECOND, reply)).await };
+        let _asking = game.cluster.spawn(1, asking);
+        game.cluster.run_for(3 * SECOND);
+        assert_eq!(game.gauge(0, "keyed_actors"), 1);
+
+        if is_graceful {
+            game.cluster.stop(1, Stop::NodeFirst);
+        } else {
+            game.cluster.kill(1);
+        }
+        game.cluster.run_for(3 * SECOND);
+        assert_eq!(game.gauge(0, "keyed_actors"), 0, "graceful: {is_graceful}");
     }
 }
 
