@@ -120,3 +120,11 @@ async fn lease_outlasts_the_wait_of_a_patient_policy() {
     let text = format!("{:?}", config.into_membership_alone().unwrap().lease);
     assert!(text.contains("ttl: 480s"), "{text}");
 }
+
+#[tokio::test]
+async fn lease_outlasts_the_wait_of_a_minority() {
+    let policy = LeaseMajority::new(Duration::from_secs(1)).minority_waits(Duration::from_secs(60));
+    let config = config("a").policy(policy).partition_by_lease(Server::new());
+    let text = format!("{:?}", config.into_membership_alone().unwrap().lease);
+    assert!(text.contains("ttl: 240s"), "{text}");
+}

@@ -78,6 +78,7 @@ impl PartitionPolicy for LeaseMajority {
     }
 
     fn requests_lease_after(&self) -> Option<Duration> {
-        Some(self.stability.stable_after)
+        // The TTL of the lease is eight times this, and must also outlast the wait of a minority.
+        Some(self.stability.stable_after.max(self.minority_waits / 2))
     }
 }

@@ -112,8 +112,8 @@ pub trait PartitionPolicy: Debug + Send {
         false
     }
 
-    /// Returns how long the view must be stable before the policy requests the lease, if that is
-    /// known.
+    /// Returns the period from which the TTL of the lease is derived, if it is known. Every side must
+    /// request the lease within a few such periods of a stable view.
     #[doc(hidden)]
     fn requests_lease_after(&self) -> Option<Duration> {
         None

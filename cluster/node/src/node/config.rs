@@ -219,10 +219,11 @@ impl NodeConfig {
     ///
     /// All nodes must use the same lease provider, and its server must expire leases itself, which
     /// rules out Kubernetes and ZooKeeper. The lease is named `partition/CLUSTER`. Its TTL is eight
-    /// times the period for which the view must be stable, and at least 40 seconds on a LAN. That is
-    /// long enough for all sides to detect the partition. If the side with the lease dies within
-    /// that time, no side survives. For another name or TTL, pass a [`SideLease`] to
-    /// [`lease`](Self::lease).
+    /// times the period for which the view must be stable, at least four times
+    /// [`minority_waits`](LeaseMajority::minority_waits), and at least 40 seconds on a LAN. With the
+    /// preset's failure detection, that is long enough for all sides to request the lease. If the
+    /// side with the lease dies within that time, no side survives. For another name or TTL, pass a
+    /// [`SideLease`] to [`lease`](Self::lease).
     pub fn partition_by_lease(mut self, lease: Arc<dyn lease::Lease>) -> Self {
         self.partition_lease = Some(lease);
         self
