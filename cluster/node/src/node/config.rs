@@ -179,7 +179,8 @@ impl NodeConfig {
         Ok(self)
     }
 
-    /// Selects the membership timing for a type of network.
+    /// Selects the membership timing for a type of network, and how long a
+    /// [topic](crate::topic::ClusterTopic) waits for a full link.
     ///
     /// In a configuration from a TOML file, this replaces the file's `preset`. The values that the
     /// file sets in `[membership]` and `[partition]` stay.

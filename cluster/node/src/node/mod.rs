@@ -227,6 +227,7 @@ impl Node {
         let entries_max = config.directory_entries_max;
         let has_relays = config.has_relays;
         let admission = config.admission.clone();
+        let topics = Topics::new(config.preset);
 
         let has_seeds = !config.seeds.is_empty();
         let readiness = Readiness::new(config.members_min, has_seeds, is_stopped_by_owner);
@@ -312,7 +313,7 @@ impl Node {
             is_held: AtomicBool::new(false),
             attachment: OnceLock::new(),
             directory: directory.clone(),
-            topics: Topics::default(),
+            topics,
             consensus,
             credentials,
             #[cfg(feature = "file")]

@@ -30,6 +30,7 @@ use crate::{
     Node,
     groups::{Address, ClusterRef, GroupError, TOPIC_BYTES_MAX},
     membership::NodeId,
+    node::Preset,
     remote::{RemoteTell, RemoteTellError},
 };
 
@@ -42,6 +43,9 @@ const WAITING_PREFIX: &str = "~waits/";
 /// How long a publisher waits for the full link to a node on which no subscriber has the policy to
 /// wait. Without any wait, a healthy node would miss most of a burst.
 const STALL_TIMEOUT: Duration = Duration::from_millis(250);
+
+/// The same for long distances, where a new link and its first credit take several round trips.
+const STALL_TIMEOUT_WAN: Duration = Duration::from_secs(3);
 
 /// The maximum length of a topic's name, in bytes.
 pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
@@ -63,7 +67,9 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 /// - A full subscriber delays publishers only if its policy is [`Wait`](SlowSubscriber::Wait).
 /// - A node that hangs fills its link. If it has a subscriber with that policy, it then delays
 ///   publishers until it is unreachable. Otherwise it delays them once, for 250 ms, and
-///   [misses](ClusterPublished::missed) messages until its link has capacity again.
+///   [misses](ClusterPublished::missed) messages until its link has capacity again. A node
+///   whose link takes that long to open counts as hung too. With [`Preset::Wan`], the time is 3
+///   seconds.
 ///
 /// # Examples
 ///
@@ -92,7 +98,8 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 #[doc(alias = "DistributedPubSub", alias = "PubSub")]
 pub struct ClusterTopic<T> {
     subscribers: Arc<Subscribers<T>>,
-    /// The nodes whose links have been full for [`STALL_TIMEOUT`], and have taken no copy since.
+    stall_timeout: Duration,
+    /// The nodes whose links have been full for that timeout, and have taken no copy since.
     stalled: Arc<Mutex<BTreeSet<NodeId>>>,
 }
 
@@ -145,7 +152,7 @@ impl Node {
         }
 
         let other_type = || TopicError::OtherType { name: name.into() };
-        let mut topics = self.topics().0.locked();
+        let mut topics = self.topics().running.locked();
         if let Some(known) = topics.get(name) {
             let known = known.downcast_ref::<Running<T>>().ok_or_else(other_type)?;
             return Ok(known.0.clone());
@@ -174,6 +181,7 @@ impl Node {
 
         let topic = ClusterTopic {
             subscribers,
+            stall_timeout: self.topics().stall_timeout,
             stalled: Arc::default(),
         };
         topics.insert(name.to_owned(), Box::new(Running(topic.clone())));
@@ -210,7 +218,9 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the nodes and subscribers that are still full miss the message.
+    /// If the future is dropped, the nodes and subscribers that are still full miss the message. The
+    /// future can also yield before it serves the local subscribers. If it is dropped then, all of
+    /// them miss the message, although other nodes get it. These misses are not dead letters.
     pub async fn publish(&self, message: T) -> ClusterPublished {
         let Subscribers { groups, group, .. } = &*self.subscribers;
         let mut relays = Vec::new();
@@ -233,7 +243,7 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
         }
 
         // A tell takes its place in the link's queue when it is created.
-        let stalled_at = Instant::now() + STALL_TIMEOUT;
+        let stalled_at = Instant::now() + self.stall_timeout;
         let tells: Vec<_> = (relays.iter())
             .map(|(_, relay)| relay.tell(Relayed::Publication(message.clone())))
             .collect();
@@ -322,6 +332,7 @@ impl<T> Clone for ClusterTopic<T> {
     fn clone(&self) -> Self {
         Self {
             subscribers: self.subscribers.clone(),
+            stall_timeout: self.stall_timeout,
             stalled: self.stalled.clone(),
         }
     }
@@ -338,9 +349,24 @@ fn name_of(group: &str) -> &str {
     &group[GROUP_PREFIX.len()..]
 }
 
-/// The topics of a node by name. Each value is a [`Running`].
-#[derive(Default)]
-pub(crate) struct Topics(Mutex<BTreeMap<String, Box<dyn Any + Send>>>);
+/// The topics of a node.
+pub(crate) struct Topics {
+    /// The [`Running`] of each name.
+    running: Mutex<BTreeMap<String, Box<dyn Any + Send>>>,
+    stall_timeout: Duration,
+}
+
+impl Topics {
+    pub(crate) fn new(preset: Preset) -> Self {
+        Self {
+            running: Mutex::default(),
+            stall_timeout: match preset {
+                Preset::Wan => STALL_TIMEOUT_WAN,
+                _ => STALL_TIMEOUT,
+            },
+        }
+    }
+}
 
 /// Drains the relay of a topic when its node is dropped. The subscribers can outlive the node.
 struct Running<T: Send + 'static>(ClusterTopic<T>);

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::node::Preset;
 use treewarden_cluster::remote::{RemoteTellError, Window};
 use treewarden_cluster::topic::{ClusterPublished, TopicError};
 use treewarden_runtime::{
@@ -311,4 +312,28 @@ fn invalid_names_types_and_messages_are_reported() {
             TopicError::NameLength { bytes: 194 }
         );
     });
+}
+
+#[test]
+fn distant_node_gets_all_of_the_first_burst() {
+    let mut cluster = Cluster::new(1, 2, Duration::ZERO);
+    cluster.preset = Preset::Wan;
+    (0..2).for_each(|machine| cluster.start(machine, Kind::Plain));
+    let received = cluster.inspect(1, |program| {
+        let received = Received::default();
+        let reader = program.node.system().spawn(Reader {
+            delay: Duration::ZERO,
+            received: received.clone(),
+        });
+        let topic = program.node.topic::<String>(NEWS).unwrap();
+        let subscribed = topic.subscribe(reader.recipient(), SlowSubscriber::Miss);
+        subscribed.unwrap();
+        received
+    });
+    cluster.run_for(10 * SECOND);
+
+    (0..2).for_each(|machine| cluster.delay_packets(machine, SECOND / 4));
+    publish(&mut cluster, &numbers(500));
+    cluster.run_for(5 * SECOND);
+    assert_eq!(received.locked().len(), 500);
 }
