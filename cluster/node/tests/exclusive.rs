@@ -8,8 +8,9 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::lease::{Lease, LeaseError, LeaseFuture, Token};
 use treewarden_cluster::Node;
+use treewarden_cluster::node::Rejoin;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
-use treewarden_test_node::start;
+use treewarden_test_node::{self as test_node, start};
 use treewarden_test_support::until;
 
 use crate::server::{Fault, Server};
@@ -283,5 +284,36 @@ async fn request_of_a_stand_in_ends_with_its_node() {
     assert_eq!(stand_in.next().await, None);
     stalled.is_open.send_replace(true);
     sleep(TTL / 20).await;
+    begins(&mut oldest).await;
+}
+
+#[tokio::test]
+async fn node_that_is_declared_down_during_its_request_does_not_stand_in() {
+    let server = Server::new();
+    let stalled = Arc::new(Stalled {
+        server: server.clone(),
+        requested: Notify::new(),
+        is_open: watch::Sender::new(false),
+    });
+    let config = |lease: Arc<dyn Lease>| {
+        let config = SingletonConfig::new(Duration::ZERO);
+        config.exclusive(lease).ttl(TTL)
+    };
+
+    let a = start("a", &[]).await;
+    let mut oldest = a.singleton("work", config(server));
+    let b = test_node::config("b").rejoin(Rejoin::Never);
+    let b = test_node::start_with("b", b.seeds([a.local_addr()])).await;
+    let mut stand_in = b.singleton("work", config(stalled.clone()));
+    tokio::select! {
+        command = next(&mut stand_in) => panic!("{command:?}"),
+        () = stalled.requested.notified() => {}
+    }
+
+    a.agent().down(&b.id().name).await.unwrap();
+    until("b knows that it is down", || b.agent().state().is_down()).await;
+    stalled.is_open.send_replace(true);
+    let command = timeout(TTL / 4, stand_in.next()).await;
+    assert!(command.is_err(), "{command:?}");
     begins(&mut oldest).await;
 }

@@ -132,6 +132,12 @@ impl AgentHandle {
         look(&mut lock(&self.view).by_age())
     }
 
+    /// Returns whether the agent has stopped, so that no further event follows.
+    #[doc(hidden)]
+    pub fn has_stopped(&self) -> bool {
+        self.events.strong_count() == 0
+    }
+
     /// Subscribes to future events until the agent stops. A subscriber that falls behind misses the
     /// oldest events, and can query how many.
     pub fn subscribe(&self) -> Events {

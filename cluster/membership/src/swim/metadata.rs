@@ -54,6 +54,9 @@ impl Metadata {
 
     /// Returns whether the member reports that it has no links to most other nodes, although it
     /// takes part in gossip. Its singletons, names and placed items then move to other nodes.
+    ///
+    /// The report takes 10 bytes of the member's record. A member whose record has no room for them
+    /// logs an error, and keeps its work.
     pub fn is_cut_off(&self) -> bool {
         self.values.contains_key(CUT_OFF)
     }

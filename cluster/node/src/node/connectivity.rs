@@ -66,7 +66,7 @@ impl Connectivity {
     }
 
     /// Evaluates the current state. `members` is the number of reachable members, including this one
-    /// and those without links.
+    /// and those without links. It is 0 while this node is down.
     pub(super) fn observe(&mut self, now: Duration, members: usize, nodes: &[Neighbor]) -> Verdict {
         // Not every node has a reason to call this one, but some node always has.
         let is_called = nodes.iter().any(|node| node.link.is_called);
@@ -87,9 +87,11 @@ impl Connectivity {
             self.join = Join::AwaitsLink;
         }
 
-        // A new node has to prove itself to the older ones. The oldest has no such judge.
+        // A new node has to prove itself to the older ones. The oldest has no such judge, but a node
+        // that has merely lost sight of the others is not the oldest.
         let has_elder = nodes.iter().any(|node| node.is_older && !node.is_cut_off);
-        if self.join == Join::AwaitsLink && (working > 0 || !has_elder) {
+        let is_oldest = !has_elder && members >= self.members_min;
+        if self.join == Join::AwaitsLink && (working > 0 || is_oldest) {
             self.join = Join::Complete;
         }
 

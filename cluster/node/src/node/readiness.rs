@@ -116,6 +116,7 @@ async fn follow(weak: Weak<Inner>) {
     };
     let mut events = agent.subscribe();
     let mut interval = CHECK_INTERVAL_MIN;
+    let mut has_logged_refusal = false;
 
     while let Some(node) = weak.upgrade() {
         let verdict = node.judge();
@@ -134,10 +135,17 @@ async fn follow(weak: Weak<Inner>) {
                 .values
                 .extend(is_cut_off.then(|| (CUT_OFF.to_owned(), String::new())));
         };
-        if agent.metadata().is_cut_off() != is_cut_off
-            && agent.change_metadata(publish).await.is_ok()
-        {
-            log(&verdict);
+        if agent.metadata().is_cut_off() == is_cut_off {
+            has_logged_refusal = false;
+        } else {
+            match agent.change_metadata(publish).await {
+                Ok(()) => log(&verdict),
+                Err(error) if !has_logged_refusal && !agent.state().is_down() => {
+                    has_logged_refusal = true;
+                    log_refusal(&verdict, &error);
+                }
+                Err(_) => {}
+            }
         }
 
         // Only the join is urgent. No event reports its last step, the first link.
@@ -172,16 +180,31 @@ fn log(verdict: &Verdict) {
     }
 }
 
+fn log_refusal(verdict: &Verdict, error: &CallError) {
+    if verdict.is_cut_off && *error != CallError::Stopped {
+        tracing::error!(
+            members = ?verdict.broken, %error,
+            "this node has no links to most members, but cannot report that and keeps its work; \
+             shorten its metadata, and check its certificate and its TCP port"
+        );
+    }
+}
+
 impl Inner {
     /// Evaluates the current members and links, and records a completed join.
     fn judge(&self) -> Verdict {
         let readiness = &self.readiness;
         let mut connectivity = readiness.connectivity.locked();
-        let members = self.agent.look_by_age(|members| {
-            1 + members.filter(|member| member.state.is_reachable()).count()
-        });
+        let neighbors = self.neighbors();
+        let members = if self.agent.state().is_down() {
+            0
+        } else {
+            self.agent.look_by_age(|members| {
+                1 + members.filter(|member| member.state.is_reachable()).count()
+            })
+        };
         let now = readiness.started.elapsed();
-        let verdict = connectivity.observe(now, members, &self.neighbors());
+        let verdict = connectivity.observe(now, members, &neighbors);
 
         if verdict.join == Join::Complete {
             let has_joined = &readiness.has_joined;

@@ -173,11 +173,13 @@ impl Claim {
         }
     }
 
-    /// Returns the fencing token once, when the work should start.
+    /// Returns the fencing token once, when the work should start. `could_work` is whether this
+    /// member may still stand in for an older one.
     pub(super) fn begin(
         &mut self,
         machine: &mut Machine,
         me: &NodeId,
+        could_work: bool,
         active_work: &Arc<ActiveWork>,
     ) -> Option<Token> {
         let held = match std::mem::replace(&mut self.state, State::Free) {
@@ -199,7 +201,7 @@ impl Claim {
                 return None;
             }
             // A request out of turn was granted, so this member stands in for an older one.
-            (false, true) if machine.is_free() => machine.stand_in(),
+            (false, true) if could_work => machine.stand_in(),
             // This member is not allowed to work, or the lease of a request out of turn has already
             // ended. The lease is put back because `release` takes it from the state.
             (false, _) => {

@@ -287,6 +287,7 @@ impl SingletonElection {
 
     /// Filters the state machine's command, so that exclusive work runs only with the lease.
     fn with_right(&mut self, command: Option<SingletonCommand>) -> Option<SingletonCommand> {
+        let could_work = self.claim.is_some() && self.could_work();
         let Some(claim) = &mut self.claim else {
             return command;
         };
@@ -304,7 +305,8 @@ impl SingletonElection {
             Some(SingletonCommand::Stop) => command,
             None if claim.ends() => self.machine.revoke(),
             None => {
-                let begun = claim.begin(&mut self.machine, &self.agent.id(), &self.active_work);
+                let me = self.agent.id();
+                let begun = claim.begin(&mut self.machine, &me, could_work, &self.active_work);
                 begun.map(|token| SingletonCommand::Begin(Term { epoch: token.0 }))
             }
         }
@@ -396,6 +398,11 @@ impl SingletonElection {
 
     fn is_candidate(&self) -> bool {
         self.has_role(None) && !self.stands_aside()
+    }
+
+    /// Returns whether this node could start the work if it were its turn.
+    fn could_work(&self) -> bool {
+        self.machine.is_free() && self.agent.state() == State::Alive && self.is_candidate()
     }
 
     /// Returns whether this node leaves the singleton to others, although it has an election.
@@ -501,7 +508,11 @@ impl SingletonElection {
             Some(host) if heir.as_ref() == Some(&me) => Part::Heir(host.clone()),
             _ => Part::Bystander,
         };
-        let rests = part == Part::Bystander && !self.machine.is_working();
+
+        // Each call of `next` starts a new pause, so a caller that keeps cancelling it would never
+        // get past the pause to the end of the node.
+        let is_idle = part == Part::Bystander && !self.machine.is_working();
+        let rests = is_idle && !self.agent.has_stopped();
         self.rests_until = rests.then(|| Instant::now() + BYSTANDERS_PAUSE);
 
         // Depending on the part, a background task monitors the contact with a majority, the
@@ -547,8 +558,8 @@ impl SingletonElection {
             &elders,
         );
 
+        let could_work = self.claim.is_some() && self.could_work();
         if let Some(claim) = &mut self.claim {
-            let could_work = state == State::Alive && is_candidate && self.machine.is_free();
             let not_down = elders.iter().filter(|elder| !elder.state.is_down());
             let elders = could_work.then(|| not_down.count());
             let contact = self.contact.period();

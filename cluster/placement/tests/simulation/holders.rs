@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::agent::CallError;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig};
 use treewarden_runtime::{ExitReason, HealthProblem, MonitorEvent};
 use treewarden_test_support::seeds::for_seeds;
@@ -428,5 +429,59 @@ fn work_stays_with_healthy_nodes_through_random_faults() {
             service.random_fault();
         }
         service.until_well();
+    });
+}
+
+/// Starts a node without links beside an older one, and waits until it is cut off.
+fn beside_an_elder_without_links() -> Cluster {
+    let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.run_for(SECOND);
+    cluster.stall_links(1, true);
+    cluster.start(1, Kind::Plain);
+    cluster.run_for(LINKS_JUDGED);
+    cluster
+}
+
+#[test]
+fn node_that_stops_without_a_link_has_not_joined() {
+    let joined = beside_an_elder_without_links().on(1, async |program| {
+        program.node.shutdown().await;
+        sleep(SECOND).await;
+        program.node.joined().await
+    });
+    assert_eq!(joined, Err(CallError::Stopped));
+}
+
+#[test]
+fn node_without_a_link_does_not_join_while_its_elder_is_unreachable() {
+    let mut cluster = beside_an_elder_without_links();
+    cluster.partition(&[1]);
+    cluster.run_for(LINKS_JUDGED);
+    cluster.partition(&[]);
+    cluster.on(1, async |program| {
+        let joined = timeout(LINKS_JUDGED, program.node.joined()).await;
+        assert!(joined.is_err(), "{joined:?}");
+        assert!(!program.node.system().health().is_ready());
+    });
+}
+
+#[test]
+fn election_in_a_busy_select_ends_with_its_node() {
+    let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.on(0, async |program| {
+        let mut election = program.node.singleton("work", SingletonConfig::default());
+        let following = async {
+            loop {
+                match timeout(SECOND / 100, election.next()).await {
+                    Ok(None) => break,
+                    Ok(Some(SingletonCommand::Stop)) => election.stopped(),
+                    Ok(Some(SingletonCommand::Begin(_))) | Err(_) => {}
+                }
+            }
+        };
+        let (ended, ()) = tokio::join!(timeout(30 * SECOND, following), program.node.shutdown());
+        ended.unwrap();
     });
 }

@@ -164,3 +164,27 @@ fn node_that_has_not_joined_shows_no_internal_name() {
     );
     assert_eq!(warnings.with("~"), [""; 0]);
 }
+
+#[test]
+fn host_logs_once_that_it_cannot_report_its_broken_links() {
+    let warnings = Warnings::collect();
+    let mut game = Game::new(3);
+    (0..3).for_each(|machine| game.start(machine));
+    game.cluster.run_for(3 * SECOND);
+
+    // Each value is added until the metadata is full.
+    game.cluster.on(2, async |program| {
+        for key in 0..u8::MAX {
+            let agent = program.node.agent();
+            let added = agent.change_metadata(|metadata| {
+                metadata.values.insert(key.to_string(), "x".to_owned());
+            });
+            if added.await.is_err() {
+                break;
+            }
+        }
+    });
+    game.cluster.stall_links(2, true);
+    game.cluster.run_for(40 * SECOND);
+    assert_eq!(warnings.with("shorten its metadata").len(), 1);
+}
