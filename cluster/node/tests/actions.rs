@@ -175,3 +175,60 @@ async fn uncordon_restores_the_configured_health() {
         assert_eq!(after_drain(&node).await, expected);
     }
 }
+
+#[cfg(feature = "file")]
+const FILE_HEAD: &str = "cluster = 'test'\nnode = 'a'\nplaintext_links_on_loopback = true\n";
+
+/// Returns a pipe with this content, and its path, like the process substitution of a shell.
+#[cfg(all(feature = "file", target_os = "linux"))]
+fn pipe_with(content: &str) -> (std::io::PipeReader, String) {
+    use std::{io::Write, os::fd::AsRawFd};
+
+    let (reader, mut writer) = std::io::pipe().unwrap();
+    writer.write_all(content.as_bytes()).unwrap();
+    let path = format!("/dev/fd/{}", reader.as_raw_fd());
+    (reader, path)
+}
+
+#[cfg(all(feature = "file", target_os = "linux"))]
+#[tokio::test]
+async fn reload_does_not_read_a_key_from_a_pipe_again() {
+    let (_pipe, key_file) = pipe_with(&crate::key().to_hex());
+    let folder = temp_dir();
+    let file = folder.path().join("node.toml");
+    std::fs::write(&file, format!("{FILE_HEAD}key_file = '{key_file}'")).unwrap();
+
+    let node = test_node::start_with("a", NodeConfig::from_file(&file).unwrap()).await;
+    let (effect, _) = act(&node, "node", "reload").await;
+    assert!(effect.contains("Nothing in it has changed"), "{effect}");
+}
+
+#[cfg(all(feature = "file", target_os = "linux"))]
+#[tokio::test]
+async fn configuration_from_a_pipe_has_no_reload_action() {
+    let (_pipe, file) = pipe_with(FILE_HEAD);
+    let config = NodeConfig::from_file(file).unwrap().key(crate::key());
+    let node = test_node::start_with("a", config).await;
+    let actions = offered(&node, "node");
+    assert!(actions.iter().all(|action| action.verb != "reload"));
+}
+
+#[cfg(feature = "file")]
+#[tokio::test]
+async fn node_finds_its_files_after_a_change_of_directory() {
+    if !treewarden_test_support::in_own_process() {
+        return;
+    }
+    let seed = test_node::start("seed", &[]).await;
+    let folder = temp_dir();
+    std::env::set_current_dir(folder.path()).unwrap();
+    std::fs::write("node.toml", format!("{FILE_HEAD}seeds = ['file:seeds']")).unwrap();
+    std::fs::write("seeds", seed.local_addr().to_string()).unwrap();
+    let config = NodeConfig::from_file("node.toml").unwrap();
+
+    let elsewhere = temp_dir();
+    std::env::set_current_dir(elsewhere.path()).unwrap();
+    let node = test_node::start_with("a", config.key(crate::key())).await;
+    act(&node, "node", "reload").await;
+    until("the seed is found", || node.member("seed").is_some()).await;
+}

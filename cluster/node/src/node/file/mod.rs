@@ -46,7 +46,8 @@ impl NodeConfig {
     ///
     /// The fields `cluster` and `node` are required. The file may omit the key and the link
     /// security if the program adds them; [`Node::start`](super::Node::start) checks that both are
-    /// set. The files named by `key_file` and `certs` are read immediately.
+    /// set. The files named by `key_file` and `certs` are read immediately. A pipe is read only
+    /// once, so a node cannot reload a configuration that came from one.
     ///
     /// # Errors
     ///
@@ -54,8 +55,19 @@ impl NodeConfig {
     #[cfg(feature = "file")]
     pub fn from_file(path: impl AsRef<Path>) -> Result<Self, NodeFileError> {
         let path = path.as_ref();
-        let (mut config, table) = reload::load(path)?;
-        config.file = Origin(Some(Kept::new(path, table, config.metadata.clone())));
+        let (mut config, table) = reload::load(path, Reading::First)?;
+
+        // The node reads these files again, possibly after a change of the working directory.
+        let absolute = |path: &Path| std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+        for seed in &mut config.seeds {
+            if let Seed::File(path) = seed {
+                *path = absolute(path);
+            }
+        }
+        if !is_pipe(path) {
+            let kept = Kept::new(absolute(path), table, config.metadata.clone());
+            config.file = Origin(Some(kept));
+        }
         Ok(config)
     }
 
@@ -66,7 +78,7 @@ impl NodeConfig {
     /// As [`from_file`](Self::from_file).
     #[cfg(feature = "file")]
     pub fn from_toml(text: &str) -> Result<Self, NodeFileError> {
-        read(&parse(text)?, Path::new(""))
+        read(&parse(text)?, Path::new(""), Reading::First)
     }
 
     /// Reads the sections of the file again, with the defaults of the current preset. The start of
@@ -96,6 +108,25 @@ impl fmt::Debug for Timing {
     }
 }
 
+/// Why a file is read.
+#[derive(Clone, Copy, PartialEq)]
+enum Reading {
+    First,
+    /// The secrets that came from pipes are skipped, because a second read could block forever.
+    Reload,
+}
+
+/// Returns whether a path names a pipe or a device, whose content can be read only once.
+fn is_pipe(path: &Path) -> bool {
+    path.metadata()
+        .is_ok_and(|found| !found.is_file() && !found.is_dir())
+}
+
+fn contains_pipe(dir: &Path) -> bool {
+    let mut entries = dir.read_dir().into_iter().flatten().flatten();
+    entries.any(|entry| is_pipe(&entry.path()))
+}
+
 fn parse(text: &str) -> Result<Field, NodeFileError> {
     Ok(Field::parse(text)?)
 }
@@ -103,7 +134,7 @@ fn parse(text: &str) -> Result<Field, NodeFileError> {
 /// Builds the configuration from a parsed file. Relative paths start at `folder`.
 ///
 /// A [`Section`] records which fields were read, and its `finish` rejects all others as unknown.
-fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
+fn read(document: &Field, folder: &Path, reading: Reading) -> Result<NodeConfig, NodeFileError> {
     let mut whole = Section::new(document);
 
     let cluster = whole.string("cluster")?.ok_or_else(|| missing("cluster"))?;
@@ -151,7 +182,7 @@ fn read(document: &Field, folder: &Path) -> Result<NodeConfig, NodeFileError> {
 
     // This checks the link security against the addresses, so it must follow `listen` and
     // `advertise`.
-    config = secrets(config, &mut whole, folder)?;
+    config = secrets(config, &mut whole, folder, reading)?;
     config.metadata = metadata(whole.section_or_empty("metadata")?)?;
 
     // Each value of this section is within its own range, but some also depend on each other.
@@ -194,9 +225,11 @@ fn secrets(
     mut config: NodeConfig,
     whole: &mut Section,
     folder: &Path,
+    reading: Reading,
 ) -> Result<NodeConfig, NodeFileError> {
-    if let Some(path) = whole.string("key_file")? {
-        config = config.key_file(folder.join(path)).map_err(|error| {
+    let key_file = whole.string("key_file")?.map(|path| folder.join(path));
+    if let Some(path) = key_file.filter(|path| reading == Reading::First || !is_pipe(path)) {
+        config = config.key_file(path).map_err(|error| {
             let wrong = match error {
                 KeyFileError::Read { path, source } => Wrong::Unreadable { path, source },
                 KeyFileError::Key { path, source } => Wrong::Key { path, source },
@@ -220,9 +253,12 @@ fn secrets(
             ));
         }
         field = "certs";
-        let credentials = Credentials::from_dir(folder.join(certs), &config.name)
-            .map_err(|error| NodeFileError::new(field, Wrong::Credentials(error)))?;
-        config = config.credentials(credentials);
+        let dir = folder.join(certs);
+        if reading == Reading::First || !contains_pipe(&dir) {
+            let credentials = Credentials::from_dir(dir, &config.name)
+                .map_err(|error| NodeFileError::new(field, Wrong::Credentials(error)))?;
+            config = config.credentials(credentials);
+        }
     }
 
     // The program may still add the link security, so it is checked only if the file has it.

@@ -16,7 +16,7 @@ use treewarden_base::{
     text,
 };
 
-use super::{NodeConfig, NodeFileError, Wrong, parse, read};
+use super::{NodeConfig, NodeFileError, Reading, Wrong, parse, read};
 use crate::membership::Metadata;
 
 /// The prefix of the fields that apply without a restart.
@@ -54,21 +54,21 @@ pub(in crate::node) struct Version {
 }
 
 /// Reads a file, and returns its configuration and its raw values.
-pub(super) fn load(path: &Path) -> Result<(NodeConfig, Table), NodeFileError> {
+pub(super) fn load(path: &Path, reading: Reading) -> Result<(NodeConfig, Table), NodeFileError> {
     let text = text::read(path).map_err(|source| {
         let path = path.to_owned();
         NodeFileError::new("", Wrong::Unreadable { path, source })
     })?;
     let folder = path.parent().unwrap_or(Path::new(""));
     let document = parse(&text).map_err(|error| error.in_file(path))?;
-    let config = read(&document, folder).map_err(|error| error.in_file(path))?;
+    let config = read(&document, folder, reading).map_err(|error| error.in_file(path))?;
     Ok((config, flattened(&document)))
 }
 
 impl Kept {
-    pub(super) fn new(path: &Path, table: Table, metadata: Metadata) -> Self {
+    pub(super) fn new(path: PathBuf, table: Table, metadata: Metadata) -> Self {
         Self {
-            path: path.to_owned(),
+            path,
             holds: Mutex::new((table, metadata)),
             reloaded_health: Mutex::default(),
         }
@@ -86,7 +86,7 @@ impl Kept {
 
     /// Reads the file again, and validates it as at startup.
     pub(in crate::node) fn look(&self) -> Result<Version, NodeFileError> {
-        let (config, table) = load(&self.path)?;
+        let (config, table) = load(&self.path, Reading::Reload)?;
         let (at_once, with_next_start) = differences(&self.holds.locked().0, &table)
             .into_iter()
             .partition(|line| line.starts_with(LIVE));
