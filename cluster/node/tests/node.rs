@@ -390,3 +390,49 @@ async fn gossip_streams_share_the_port_of_links() {
     assert_ne!(answer, [0; NONCE_BYTES]);
     node.shutdown().await;
 }
+
+#[tokio::test]
+async fn node_that_starts_on_a_closed_system_is_shut_down() {
+    let system = System::new("a");
+    system.shutdown().await;
+    let node = Node::start(&system, config("a")).await.unwrap();
+    assert!(node.agent().state().is_down());
+    assert!(node.agent().stats().await.is_err());
+}
+
+#[tokio::test]
+async fn stopped_node_does_not_duplicate_the_reports_of_its_successor() {
+    let system = System::new("a");
+    let reports = || {
+        let metrics = system.metrics().read();
+        let samples: usize = metrics.iter().map(|family| family.samples.len()).sum();
+        let actions = system.actions().all();
+        [samples, actions.len(), system.read_setups().len()]
+    };
+    let stopped = Node::start(&system, config("a")).await.unwrap();
+    let of_one_node = reports();
+
+    stopped.shutdown().await;
+    let _successor = Node::start(&system, config("a")).await.unwrap();
+    assert_eq!(reports(), of_one_node);
+}
+
+#[tokio::test]
+async fn secondary_node_emits_no_system_events() {
+    let other = start("other", &[]).await;
+    let system = System::new("a");
+    let heard = Arc::new(Heard::default());
+    system.event_sink_or(|| heard.clone());
+
+    let config = config("a").secondary().seeds([other.local_addr()]);
+    let node = Node::start(&system, config).await.unwrap();
+    soon(node.joined()).await.unwrap();
+    node.cordon("test").await.unwrap();
+    node.uncordon().await.unwrap();
+    node.retire(Duration::ZERO).await;
+
+    let mut heard = heard.0.lock().unwrap().clone();
+    let paths = ["node ", "links ", "member/"];
+    heard.retain(|event| paths.iter().any(|path| event.starts_with(path)));
+    assert!(heard.is_empty(), "{heard:?}");
+}

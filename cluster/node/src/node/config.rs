@@ -284,7 +284,7 @@ impl NodeConfig {
     ///
     /// Metrics, alerts, the audit and actions such as `retire` keep referring to the main cluster.
     /// A secondary node adds only the expiry of its certificate, with the label `cluster`, and the
-    /// actions that declare its members down.
+    /// actions that declare its members down. It emits no system events.
     pub fn secondary(mut self) -> Self {
         self.is_secondary = true;
         self

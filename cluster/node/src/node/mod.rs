@@ -40,7 +40,8 @@ use treewarden_base::env::net::{TcpListener, UdpSocket};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::task;
 use treewarden_runtime::{
-    ActorRef, Failure, Inspect, Root, RootAttachment, Setup, System, TreeSnapshot, keys,
+    ActorRef, Failure, Inspect, Root, RootAttachment, Setup, System, SystemEvent, TreeSnapshot,
+    keys,
 };
 
 use self::{
@@ -160,6 +161,8 @@ struct Inner {
 impl Node {
     /// Starts listening, and starts joining the cluster in the background.
     /// [`joined`](Self::joined) waits for that.
+    ///
+    /// If the system has been shut down, the returned node has been shut down too.
     ///
     /// # Errors
     ///
@@ -359,6 +362,13 @@ impl Node {
             attachment: Some(system.attach_root(root)),
             inner,
         };
+
+        // A shutdown of the system that began before the attachment has missed the node.
+        if system.is_closed() {
+            node.shutdown().await;
+            return Ok(node);
+        }
+
         #[cfg(feature = "file")]
         if let Some(ready_file) = ready_file {
             node.report_to_dev(ready_file, !founds);
@@ -710,6 +720,13 @@ impl Inner {
         self.agent.abort();
     }
 
+    /// Emits a system event, unless it would be mistaken for one of the process's main node.
+    fn emit_event(&self, event: impl FnOnce() -> SystemEvent) {
+        if !self.is_secondary {
+            self.system.emit_event(event);
+        }
+    }
+
     /// Returns when this node's certificate expires, as time since the Unix epoch.
     fn certificate_ends(&self) -> Option<Duration> {
         self.credentials.as_ref()?.ends_at()
@@ -748,7 +765,7 @@ impl Root for Inner {
     }
 
     fn setups(self: Arc<Self>) -> Vec<Setup> {
-        if self.is_secondary {
+        if self.is_secondary || self.agent.has_stopped() {
             Vec::new()
         } else {
             setup::of(&self)

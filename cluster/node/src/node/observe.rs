@@ -20,7 +20,7 @@ use crate::{
 /// The timeout for reading the agent's counters, because its task may be busy.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
 
-/// Registers the node's metrics for as long as the node exists, and the listeners that emit the
+/// Registers the node's metrics for as long as the node runs, and the listeners that emit the
 /// events of its links.
 pub(super) fn show_figures(node: Weak<Inner>) {
     let Some(system) = node.upgrade().map(|node| node.system.clone()) else {
@@ -28,7 +28,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
     };
 
     // The links have no access to the system, so listeners on their counters emit their events.
-    if let Some(node) = node.upgrade() {
+    if let Some(node) = node.upgrade().filter(|node| !node.is_secondary) {
         let system = system.clone();
         let tell = move |what, count| {
             if let Some(occurrence) = of_link(what, count) {
@@ -47,11 +47,11 @@ pub(super) fn show_figures(node: Weak<Inner>) {
     }
 
     // A scrape may run outside the runtime. The callback returns `None` to unregister itself, once
-    // the node is gone or if a secondary node has no certificate.
+    // the node has stopped or if a secondary node has no certificate.
     let runtime = Handle::current();
     let stats = Arc::new(Mutex::new(AgentStats::default()));
     system.metrics().add(move || {
-        let node = node.upgrade()?;
+        let node = node.upgrade().filter(|node| !node.agent.has_stopped())?;
 
         // The metrics of a secondary node would collide with those of the process's main node. It
         // reports only the one sample of its certificate, with a label that distinguishes it.
@@ -249,7 +249,7 @@ pub(super) async fn tell_events(node: Weak<Inner>, mut events: Events) {
         if node.system.has_event_sink()
             && let Some(occurrence) = occurrence(&event)
         {
-            node.system.emit_event(|| occurrence);
+            node.emit_event(|| occurrence);
         }
     }
 }

@@ -102,7 +102,7 @@ impl Inner {
                 format!("taken out of service: {note}"),
             )
         };
-        self.system.emit_event(told);
+        self.emit_event(told);
         Ok(())
     }
 
@@ -121,7 +121,7 @@ impl Inner {
             }
         };
         self.agent.change_metadata(uncordon).await?;
-        self.system.emit_event(|| {
+        self.emit_event(|| {
             SystemEvent::new("node", keys::event::NODE_UNCORDONED, "back in service")
         });
         Ok(())
@@ -146,7 +146,7 @@ impl Inner {
     }
 
     pub(super) async fn retire(&self, timeout: Duration) -> Drained {
-        self.system.emit_event(|| {
+        self.emit_event(|| {
             SystemEvent::new(
                 "node",
                 keys::event::NODE_RETIRES,

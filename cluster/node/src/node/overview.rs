@@ -13,14 +13,14 @@ use crate::{groups::calls::keyed::BUCKET_PREFIX, membership::NodeId};
 /// The greatest number of listed names. One more line counts the others.
 const NAMES_MAX: usize = 50;
 
-/// Registers the action for as long as the node exists.
+/// Registers the action for as long as the node runs.
 pub(super) fn offer(node: &Arc<Inner>) {
     if node.is_secondary {
         return;
     }
     let weak = Arc::downgrade(node);
     node.system.actions().add(move || {
-        weak.upgrade()?;
+        weak.upgrade().filter(|node| !node.agent.has_stopped())?;
         let weak = weak.clone();
         let act = move |_| {
             let node = weak.upgrade();

@@ -204,8 +204,7 @@ impl Status {
             return;
         };
         let emit = |kind, severity, text: String| {
-            node.system
-                .emit_event(|| SystemEvent::new("node", kind, text).severity(severity))
+            node.emit_event(|| SystemEvent::new("node", kind, text).severity(severity))
         };
 
         match result {
