@@ -170,8 +170,11 @@ fn standing_of(member: &MemberInfo, settings: &Settings) -> Standing {
 }
 
 fn standing_by(metadata: &Metadata, config: &SingletonConfig) -> Standing {
-    let lacks_role = |role: &String| !metadata.roles.contains(role);
-    if config.role.as_ref().is_some_and(lacks_role) {
+    let is_missing = |role: &String| !metadata.roles.contains(role);
+    let lacks_role = config.role.as_ref().is_some_and(is_missing);
+    if lacks_role && metadata.is_draining() {
+        Standing::DrainingWithoutRole
+    } else if lacks_role {
         Standing::Ineligible
     } else if metadata.is_draining() {
         Standing::Draining

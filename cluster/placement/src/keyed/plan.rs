@@ -27,6 +27,8 @@ pub(super) enum Standing {
     Draining,
     /// It keeps its buckets, and gets none: it is unreachable or lacks the role.
     Ineligible,
+    /// It lacks the role, and its buckets move to available hosts.
+    DrainingWithoutRole,
     /// It was declared down, and may run actors until the margin has passed.
     Down,
     /// It has stopped its actors, and has left or is no longer a host.
@@ -241,7 +243,11 @@ impl Planner {
         let has_available_host = self.hosts.values().any(Host::is_available);
         let mut was_drained = false;
         for host in self.hosts.values_mut() {
-            if host.standing == Standing::Draining && has_available_host {
+            let is_draining = matches!(
+                host.standing,
+                Standing::Draining | Standing::DrainingWithoutRole
+            );
+            if is_draining && has_available_host {
                 was_drained |= std::mem::take(&mut host.assigned) != 0;
             }
         }

@@ -397,3 +397,32 @@ fn keys_spread_and_fail_over_from_an_older_node_without_candidacies() {
     game.cluster.run_for(30 * SECOND);
     assert!(!game.locate_all(1, 100).contains(&0));
 }
+
+#[test]
+fn host_that_has_lost_its_role_can_be_drained() {
+    let mut game = Game::new(2);
+    game.configure = |keyed| {
+        let config = treewarden_cluster::singleton::SingletonConfig::default();
+        keyed.config(config.role("rooms"))
+    };
+    let set_roles = |game: &mut Game, machine, roles: Vec<String>| {
+        game.cluster.on(machine, async |program| {
+            let agent = program.node.agent();
+            let changed = agent.change_metadata(|metadata| metadata.roles = roles);
+            changed.await.unwrap();
+        });
+    };
+    for machine in 0..2 {
+        game.start(machine);
+        set_roles(&mut game, machine, vec!["rooms".to_owned()]);
+    }
+    game.until_balanced(2);
+
+    set_roles(&mut game, 1, Vec::new());
+    game.cluster.on(1, async |program| {
+        let drained = treewarden_placement::drain(&program.node, SECOND).await;
+        drained.unwrap();
+    });
+    game.cluster.run_for(10 * SECOND);
+    assert_eq!(game.gauge(0, "keyed_buckets"), 128);
+}
