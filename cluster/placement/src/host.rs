@@ -23,6 +23,7 @@ use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext, T
 use super::{
     arguments::Arguments,
     kinds::Kinds,
+    order::ASK_AGAIN_AFTER,
     placed::{Placed, PlacedChildren},
     singleton::{LastTree, TreeGuard},
     starts,
@@ -142,9 +143,11 @@ pub enum Refusal {
 /// [cut off](treewarden_cluster::membership::Metadata::is_cut_off), because they are placed again
 /// elsewhere. Children that were [started](super::start()) directly keep running.
 ///
-/// A host starts one child at a time. Other requests wait for a slow start for half of their
-/// timeout, and are then rejected. A start that never finishes blocks the host, so give a [start
-/// timeout](Child::start_timeout) to children that wait for something when they start.
+/// Like any supervisor, a host starts or stops one child at a time. Other requests wait for a slow
+/// start for half of their timeout, and are then rejected. Behind a slow stop, they can time out.
+/// The items of a node that is down also stop one by one, after the current start or stop. A start
+/// that never finishes blocks the host, so give a [start timeout](Child::start_timeout) to children
+/// that wait for something when they start.
 pub fn host(name: impl Into<Arc<str>>, node: Arc<Node>, kinds: Kinds) -> Child {
     let name = name.into();
     let last_tree = LastTree::default();
@@ -187,6 +190,7 @@ async fn serve(
         kinds,
         children: PlacedChildren::default(),
         terms: Terms::default(),
+        last_failure: None,
     };
     let books = Arc::new(Mutex::new(books));
     let mut tree = TreeGuard::new(tree);
@@ -352,7 +356,17 @@ async fn start_in_turn(
     start: Start,
     deadline: Option<Instant>,
 ) -> Result<Address, Refusal> {
+    let arrived_at = Instant::now();
     let mut books = turn(books, starting, &start.id, deadline).await?;
+
+    // Another attempt could outlast this request too, and its caller would never get a result.
+    if let Some(failure) = &books.last_failure
+        && failure.id == start.id
+        && arrived_at < failure.answers_until
+    {
+        let reason = failure.reason.clone();
+        return Err(Refusal::Failed { reason });
+    }
 
     // While this start runs, `turn` lets a repeated request for the same child wait, and rejects
     // other requests after half of their timeout.
@@ -404,6 +418,15 @@ struct Books {
     kinds: Kinds,
     children: PlacedChildren,
     terms: Terms,
+    last_failure: Option<FailedStart>,
+}
+
+/// A start that has failed, for the requests that repeat it.
+struct FailedStart {
+    id: String,
+    reason: String,
+    /// The requests that arrive before this time get the same result.
+    answers_until: Instant,
 }
 
 impl Books {
@@ -430,9 +453,18 @@ impl Books {
 
         // A repeated request must learn that its child runs, even if the host would now refuse it.
         if let Some(child) = self.children.get(&start.id) {
-            return Err(Refusal::AlreadyRunning {
-                address: child.actor.address.clone(),
-            });
+            // A controller would take that child for its replica, and never find it in the group.
+            if controller.is_some() && child.controller.is_none() {
+                let reason = "a child that was started manually has the same ID".to_owned();
+                return Err(Refusal::Failed { reason });
+            }
+
+            // The node may have rejoined under a new boot since the start.
+            let address = Address {
+                node: node.id(),
+                ..child.actor.address.clone()
+            };
+            return Err(Refusal::AlreadyRunning { address });
         }
 
         // The caller has stopped waiting, and may have started the child on another node.
@@ -468,6 +500,16 @@ impl Books {
         let backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10));
         let failed = |reason: String| Refusal::Failed { reason };
         let started = self.tree.start_child(child.backoff(backoff)).await;
+        if let Err(error) = &started {
+            // A controller whose request has timed out repeats it after a pause.
+            let will_repeat = controller.is_some() && has_expired();
+            let pause = will_repeat.then_some(2 * ASK_AGAIN_AFTER);
+            self.last_failure = Some(FailedStart {
+                id: start.id.clone(),
+                reason: error.to_string(),
+                answers_until: Instant::now() + pause.unwrap_or_default(),
+            });
+        }
         let handle = started.map_err(|error| failed(error.to_string()))?;
 
         match (kind.enter)(&node.groups(), &handle, &[&start.group, PLACED]) {

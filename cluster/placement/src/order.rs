@@ -17,7 +17,7 @@ use super::{
 };
 
 /// The delay before a request is repeated to a host that did not reply.
-const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
+pub(super) const ASK_AGAIN_AFTER: Duration = Duration::from_millis(500);
 
 /// The reason why a child was not started on another node.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -129,8 +129,10 @@ pub struct Planner {
     sites: Vec<Site>,
     /// The items whose decision may differ from their last one.
     changed: BTreeSet<usize>,
-    /// The items whose last decision may have been cut short by [`Pace::starts_max`].
+    /// The items whose last decision was cut short by [`Pace::starts_max`].
     held_back: BTreeSet<usize>,
+    /// The index from which `held_back` is served, so that each item gets its turn.
+    next_turn: usize,
     #[cfg(test)]
     pub(crate) decisions: usize,
     pace: Pace,
@@ -140,6 +142,9 @@ pub struct Planner {
     /// The starts whose effect is not visible yet, with the time until which they count.
     starting: BTreeMap<Assignment, Duration>,
     stopping: BTreeMap<Assignment, Duration>,
+    /// The replicas whose stop was requested, with the time until which it may still be in progress.
+    /// A stop can outlast its request, so no other replica is stopped in favor of these.
+    dismissed: BTreeMap<Assignment, Duration>,
     /// The number of consecutive failures, and when to retry.
     failed: BTreeMap<Assignment, (u32, Duration)>,
 }
@@ -155,6 +160,7 @@ impl Planner {
             sites: Vec::new(),
             changed: BTreeSet::new(),
             held_back: BTreeSet::new(),
+            next_turn: 0,
             #[cfg(test)]
             decisions: 0,
             pace,
@@ -162,6 +168,7 @@ impl Planner {
             observed: None,
             starting: BTreeMap::new(),
             stopping: BTreeMap::new(),
+            dismissed: BTreeMap::new(),
             failed: BTreeMap::new(),
         }
     }
@@ -208,7 +215,8 @@ impl Planner {
         let settled = self
             .began
             .map(|began| began.saturating_add(self.pace.settling));
-        let pending = self.starting.values().chain(self.stopping.values());
+        let pending = [&self.starting, &self.stopping, &self.dismissed];
+        let pending = pending.into_iter().flat_map(BTreeMap::values);
         let retries = self.failed.values().map(|(_, at)| at);
         let deadlines = pending.chain(retries).copied().chain(settled);
         // The end of settling and the retry times are kept after they have passed, and must not
@@ -250,16 +258,26 @@ impl Planner {
             return Vec::new();
         }
 
+        // The held-back items come first, or items that keep failing would take every free start.
         let mut commands = Vec::new();
+        while self.starting.len() < self.pace.starts_max
+            && let Some(index) = self.next_held_back()
+        {
+            self.changed.remove(&index);
+            commands.extend(self.plan(now, index, sites, placed));
+        }
         for index in std::mem::take(&mut self.changed) {
             commands.extend(self.plan(now, index, sites, placed));
         }
-        while self.starting.len() < self.pace.starts_max
-            && let Some(index) = self.held_back.pop_first()
-        {
-            commands.extend(self.plan(now, index, sites, placed));
-        }
         commands
+    }
+
+    /// Returns the held-back item whose turn it is.
+    fn next_held_back(&mut self) -> Option<usize> {
+        let later = self.held_back.range(self.next_turn..).next();
+        let index = *later.or(self.held_back.first())?;
+        self.next_turn = index + 1;
+        Some(index)
     }
 
     /// Forgets the commands that are no longer pending, and old failures. Notes the items whose
@@ -269,7 +287,11 @@ impl Planner {
         let mut note = |(item, _): &Assignment| self.changed.extend(self.indices.get(item));
 
         // A command is pending until its result is visible, its time is over, or its node is gone.
-        for (pending, will_run) in [(&mut self.starting, true), (&mut self.stopping, false)] {
+        for (pending, will_run) in [
+            (&mut self.starting, true),
+            (&mut self.stopping, false),
+            (&mut self.dismissed, false),
+        ] {
             pending.retain(|place, until| {
                 let is_pending =
                     *until > now && is_site(&place.1) && placed.contains(place) != will_run;
@@ -304,22 +326,22 @@ impl Planner {
             self.decisions += 1;
         }
         let mut commands = Vec::new();
-        self.decide(now, &self.items[index], sites, placed, &mut commands);
+        match self.decide(now, &self.items[index], sites, placed, &mut commands) {
+            Ok(()) => self.held_back.remove(&index),
+            Err(TooManyStarts) => self.held_back.insert(index),
+        };
 
-        // A start also gets the time that the host may take for it.
-        let stop_visible_by = now.saturating_add(self.pace.visible_within);
-        let start_visible_by = stop_visible_by.saturating_add(self.pace.started_within);
+        // A stop is repeated if it is not visible in time. A host may need much longer for a command.
+        let visible_by = now.saturating_add(self.pace.visible_within);
+        let finished_by = visible_by.saturating_add(self.pace.started_within);
         for command in &commands {
             match command {
-                Command::Start { .. } => self.starting.insert(command.place(), start_visible_by),
-                Command::Stop { .. } => self.stopping.insert(command.place(), stop_visible_by),
+                Command::Start { .. } => self.starting.insert(command.place(), finished_by),
+                Command::Stop { .. } => {
+                    self.dismissed.insert(command.place(), finished_by);
+                    self.stopping.insert(command.place(), visible_by)
+                }
             };
-        }
-
-        if self.starting.len() < self.pace.starts_max {
-            self.held_back.remove(&index);
-        } else {
-            self.held_back.insert(index);
         }
         commands
     }
@@ -332,7 +354,7 @@ impl Planner {
         sites: &[Site],
         placed: &BTreeSet<Assignment>,
         commands: &mut Vec<Command>,
-    ) {
+    ) -> Result<(), TooManyStarts> {
         let at = |site: &Site| (item.name.clone(), site.node.clone());
         let runs =
             |site: &Site| placed.contains(&at(site)) && !self.stopping.contains_key(&at(site));
@@ -343,7 +365,8 @@ impl Planner {
             let failed = self.failed.get(&at(site));
             failed.is_none_or(|(_, retry_at)| *retry_at <= now)
         };
-        let is_staying = |site: &Site| site.standing != Standing::Draining;
+        let is_dismissed = |site: &Site| self.dismissed.contains_key(&at(site));
+        let is_staying = |site: &Site| site.standing != Standing::Draining && !is_dismissed(site);
 
         // An unreachable site counts as a holder, because it may still run its replica. The replica
         // is replaced only when the node is down.
@@ -366,17 +389,16 @@ impl Planner {
             .filter(|site| !placed.contains(&at(site)) && !holds(site) && may_try(site))
             .collect();
         let mut starts_under_way = self.starting.len();
-        // This returns `false`, and adds no command, at the limit of concurrent starts.
         let mut start = |site: &Site, commands: &mut Vec<Command>| {
-            let is_allowed = starts_under_way < self.pace.starts_max;
-            if is_allowed {
-                starts_under_way += 1;
-                commands.push(Command::Start {
-                    item: item.name.clone(),
-                    node: site.node.clone(),
-                });
+            if starts_under_way >= self.pace.starts_max {
+                return Err(TooManyStarts);
             }
-            is_allowed
+            starts_under_way += 1;
+            commands.push(Command::Start {
+                item: item.name.clone(),
+                node: site.node.clone(),
+            });
+            Ok(())
         };
 
         // Too few replicas: start them on the best free sites.
@@ -391,30 +413,38 @@ impl Planner {
                 break;
             };
             let site = free.swap_remove(index);
-            if !start(site, commands) {
-                return;
-            }
+            start(site, commands)?;
             has_started = true;
             holders.push(site);
         }
 
         // Nothing is stopped until the replacements are known to be running.
-        if has_started || running_count < item.replicas {
-            return;
+        if has_started {
+            return Ok(());
         }
 
-        // Enough replicas are known to be running, so those on draining sites can stop.
+        // Draining sites keep as many replicas as are missing elsewhere, and the others stop.
         let mut stop = |site: &Site| {
             commands.push(Command::Stop {
                 item: item.name.clone(),
                 node: site.node.clone(),
             });
         };
-        let mut has_stopped = false;
-        for site in sites.iter().filter(|site| !is_staying(site) && runs(site)) {
-            stop(site);
-            has_stopped = true;
+        let mut missing = item.replicas.saturating_sub(running_count);
+        let mut surplus = Vec::new();
+        let is_leaving = |site: &&Site| !is_staying(site) && runs(site);
+        for site in sites.iter().filter(is_leaving) {
+            if missing > 0 && !is_dismissed(site) {
+                missing -= 1;
+            } else if site.standing != Standing::Unreachable {
+                surplus.push(site);
+            }
         }
+        if missing > 0 {
+            return Ok(());
+        }
+        surplus.iter().copied().for_each(&mut stop);
+
         let zones = count_by_zone(&holders);
         let crowd = |site: &Site| zones.get(&*site.zone).copied().unwrap_or(0);
         if running_count > item.replicas {
@@ -434,12 +464,12 @@ impl Planner {
             if let Some(site) = worst {
                 stop(site);
             }
-            return;
+            return Ok(());
         }
 
         // Balancing waits while replicas are starting, unreachable or leaving a draining site.
-        if has_stopped || !is_settled {
-            return;
+        if !surplus.is_empty() || running_count < item.replicas || !is_settled {
+            return Ok(());
         }
         // The count is right, but the zones are unbalanced. Start a replica in an emptier zone.
         // Once it runs, the rule above stops one in the crowded zone. With a difference of only
@@ -448,11 +478,12 @@ impl Planner {
         let roomy = free.iter().filter(|site| crowd(site) + 2 <= most);
         let best =
             roomy.min_by_key(|site| (crowd(site), std::cmp::Reverse(rank(&item.name, site))));
-        if let Some(site) = best {
-            start(site, commands);
-        }
+        best.map_or(Ok(()), |site| start(site, commands))
     }
 }
+
+/// An item needs a start that would exceed [`Pace::starts_max`].
+struct TooManyStarts;
 
 fn count_by_zone<'a>(sites: &[&'a Site]) -> HashMap<&'a str, usize> {
     let mut zones = HashMap::new();

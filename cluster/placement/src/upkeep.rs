@@ -25,7 +25,7 @@ pub async fn cordon(node: &Node, note: &str) -> Result<(), CallError> {
 }
 
 /// Returns this node to service after a [`cordon`] or a [`drain`]. Children that have moved away do
-/// not move back automatically.
+/// not move back automatically, and those whose stop was already requested still move.
 ///
 /// # Errors
 ///
@@ -38,7 +38,8 @@ pub async fn uncordon(node: &Node) -> Result<(), CallError> {
 ///
 /// The node announces a health of 0, so group routers skip it from now on. It then waits up to
 /// `limit` for the controllers to place its children elsewhere. Children that remain stop with the
-/// node, and are placed again after it has left. A child that is still starting counts too.
+/// node, and are placed again after it has left. A child that is still starting counts too. The
+/// host stops one child at a time, so `limit` must cover the sum of their cleanups.
 ///
 /// # Errors
 ///

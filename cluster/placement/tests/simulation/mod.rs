@@ -16,6 +16,7 @@
 //! | `histories` | Random sequences of operations and faults |
 //! | `holders` | Which nodes are ready and hold work, under broken links, pauses and failing starts |
 //! | `hosts` | Hosts and keepers through shutdowns and deploys, and with many items |
+//! | `keepers` | Keepers whose items are slow to start or stop, or fail |
 //! | `rooms` | Items that a keeper places, for those tests |
 //! | `ledger` | Random calls over every route, and the rules for how each of them ends |
 //!
@@ -29,6 +30,7 @@ mod directory;
 mod histories;
 mod holders;
 mod hosts;
+mod keepers;
 mod keyed;
 mod leaves;
 mod ledger;
