@@ -158,7 +158,9 @@ pub enum RemoteAskError {
     },
     /// The request was handled, but its reply exceeds the size limit of this node, or the other
     /// node has too many replies queued for this one.
-    #[error("the request was handled, but its reply of {bytes} bytes exceeds the link's limit")]
+    #[error(
+        "the request was handled, but its reply of {bytes} bytes exceeds the link's limit for one reply or for all queued replies"
+    )]
     AnswerTooLarge {
         /// The size of the reply in bytes.
         bytes: u64,

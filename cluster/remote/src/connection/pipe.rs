@@ -10,7 +10,7 @@ use std::{
     pin::Pin,
     sync::{
         Arc, Mutex,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
@@ -68,13 +68,27 @@ pub(crate) struct Signals {
     pub(crate) work: Notify,
     /// Something was written.
     drained: Notify,
+    /// Whether more than pings has arrived since a write began to wait. Only a dialer sets it.
+    has_received: AtomicBool,
+}
+
+impl Signals {
+    /// Records that the acceptor is writing. It may read nothing until its replies are written, so
+    /// a write that waits is then no sign of a failure.
+    pub(crate) fn note_received(&self) {
+        self.has_received.store(true, Ordering::Relaxed);
+    }
 }
 
 /// The queue of an inbound link.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Pipe {
     queue: Mutex<Queue>,
     signals: Signals,
+    /// The queue is full above this many bytes of frames.
+    bytes_max: usize,
+    /// It is also full above this many bytes of large replies. One reply alone never fills it.
+    large_bytes_max: usize,
     /// The number of `TellWith` frames that the link has read.
     pub(crate) tells_with_context: AtomicU64,
     /// The number of whole messages that the link has read.
@@ -108,6 +122,18 @@ impl HasQueue for Pipe {
 }
 
 impl Pipe {
+    pub(crate) fn new(config: &LinkConfig) -> Self {
+        let bytes_max = config.queue_bytes_max;
+        Self {
+            queue: Mutex::default(),
+            signals: Signals::default(),
+            bytes_max,
+            large_bytes_max: bytes_max.saturating_add(config.message_bytes_max),
+            tells_with_context: AtomicU64::new(0),
+            messages_read: AtomicU64::new(0),
+        }
+    }
+
     /// Counts messages. Only the link's reader calls this, so it needs no atomic addition.
     #[inline]
     pub(crate) fn note_read(&self, messages: usize) {
@@ -120,18 +146,17 @@ impl Pipe {
         self.with_queue(|queue| queue.push(frame))
     }
 
-    /// Returns whether the queued frames and the queued large replies each have at most `bytes`.
-    pub(crate) fn is_drained_to(&self, bytes: usize) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         let queue = self.queue.locked();
-        queue.bytes() <= bytes && queue.large_bytes() <= bytes
+        queue.bytes() > self.bytes_max || queue.large_bytes() > self.large_bytes_max
     }
 
-    /// Waits until the queued frames and the queued large replies each have at most `bytes`.
-    pub(crate) async fn drained_to(&self, bytes: usize) {
+    /// Waits until the queue is not full.
+    pub(crate) async fn capacity(&self) {
         loop {
             let mut drained = std::pin::pin!(self.signals.drained.notified());
             drained.as_mut().enable();
-            if self.is_drained_to(bytes) {
+            if !self.is_full() {
                 return;
             }
             drained.await;
@@ -174,7 +199,11 @@ async fn write(
     let mut batch = Batch::default();
     let mut coalescing = Coalescing::default();
     let mut alarm = Alarm::default();
-    let silent = || after(silence_max);
+    let has_received = &of.signals().has_received;
+    let silent = || {
+        has_received.store(false, Ordering::Relaxed);
+        after(silence_max)
+    };
 
     loop {
         batch.clear();
@@ -210,15 +239,19 @@ async fn write(
                 Some(Ok(0)) => return io::Error::from(io::ErrorKind::WriteZero).into(),
                 Some(Ok(written)) => IoSlice::advance_slices(&mut rest, written),
                 Some(Err(error)) => return error.into(),
+                None if has_received.load(Ordering::Relaxed) => {}
                 None => return LinkError::Silent,
             }
         }
 
         // A transport such as TLS may buffer data until it is flushed.
-        match alarm.before(silent, half.flush()).await {
-            Some(Ok(())) => {}
-            Some(Err(error)) => return error.into(),
-            None => return LinkError::Silent,
+        loop {
+            match alarm.before(silent, half.flush()).await {
+                Some(Ok(())) => break,
+                Some(Err(error)) => return error.into(),
+                None if has_received.load(Ordering::Relaxed) => {}
+                None => return LinkError::Silent,
+            }
         }
 
         // Until here, the batch's messages count as unsent if the link ends.

@@ -3,8 +3,8 @@
 //!
 //! The reader waits only for the socket, with one exception. It stops reading while the queued
 //! replies exceed [`queue_bytes_max`](super::LinkConfig::queue_bytes_max), which blocks a peer that
-//! sends asks without reading the replies. This cannot deadlock, because the reader at the other
-//! end never stops reading.
+//! sends asks without reading the replies. Fragmented replies may exceed it by the size of the
+//! largest message. This cannot deadlock, because the reader at the other end never stops reading.
 
 mod answering;
 pub(crate) mod channel;
@@ -65,7 +65,7 @@ pub(crate) async fn serve(
     caller: &NodeId,
     stop: &mut StopReceiver,
 ) -> LinkError {
-    let pipe = Arc::new(Pipe::default());
+    let pipe = Arc::new(Pipe::new(environment.config));
     let mut link = InboundLink {
         answering: Answering::new(
             pipe.clone(),
@@ -206,9 +206,9 @@ impl InboundLink<'_> {
             // A peer that does not read its replies must wait. That time does not count as its
             // silence.
             let pipe = &self.answering.pipe;
-            if !pipe.is_drained_to(self.config.queue_bytes_max) {
+            if pipe.is_full() {
                 let since = Instant::now();
-                pipe.drained_to(self.config.queue_bytes_max).await;
+                pipe.capacity().await;
                 timeouts.extend(since.elapsed());
             }
 

@@ -27,12 +27,7 @@ impl InboundLink<'_> {
             return Ok(());
         }
 
-        let watching = watch(
-            subject.monitor(),
-            number,
-            self.answering.clone(),
-            self.config.queue_bytes_max,
-        );
+        let watching = watch(subject.monitor(), number, self.answering.clone());
         let handle = self.tasks.spawn(erased(watching));
         match self.monitors.insert(number, handle) {
             None => Ok(()),
@@ -57,14 +52,9 @@ impl InboundLink<'_> {
 const EXIT_TEXT_BYTES_MAX: usize = 512;
 
 /// Forwards a monitor's events. While the link's queue is full, the monitor merges exits.
-async fn watch(
-    mut monitor: Monitor,
-    number: u64,
-    answering: Arc<Answering>,
-    queue_bytes_max: usize,
-) {
+async fn watch(mut monitor: Monitor, number: u64, answering: Arc<Answering>) {
     while let Some(event) = monitor.next().await {
-        answering.pipe.drained_to(queue_bytes_max).await;
+        answering.pipe.capacity().await;
 
         let (incarnation, restart_follows, missed) = match &event {
             MonitorEvent::Down {

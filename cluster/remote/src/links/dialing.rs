@@ -17,12 +17,12 @@ use crate::{
     connection::{
         alarm::{Alarm, after},
         handshake::{self, Call, Greeted},
-        pipe::{self, stopped},
+        pipe::{self, HasQueue, stopped},
         read_timeouts::ReadTimeouts,
     },
     counters::{LinkCount, LinkCounters, Refused},
     error::LinkError,
-    frame::{Decoder, FRAME_BYTES_MAX},
+    frame::{Decoder, FRAME_BYTES_MAX, Frame},
     outbound::{peer::Peer, ticket::Unsent},
     transport::Reader,
 };
@@ -171,9 +171,14 @@ async fn receive(
     loop {
         // The frames are handled before the read, because some may have arrived with the handshake.
         let mut has_whole_frame = false;
+        let mut has_data = false;
         while let Some(frame) = decoder.next(FRAME_BYTES_MAX)? {
             has_whole_frame = true;
+            has_data |= !matches!(frame, Frame::Ping);
             peer.handle(frame)?;
+        }
+        if has_data || decoder.has_part() {
+            peer.signals().note_received();
         }
 
         let now = Instant::now();

@@ -1,7 +1,11 @@
 //! Lanes, and messages longer than a fragment.
 
+use std::time::Duration;
+
+use tokio::{task::JoinSet, time::sleep};
 use treewarden_remote::{Lane, LinkConfig, LinkCount, RemoteAskError, RemoteRef, RemoteTellError};
 
+use super::memory::{Delays, Network};
 use super::support::*;
 
 const MIB: usize = 1024 * 1024;
@@ -162,4 +166,67 @@ async fn waiting_message_above_the_limit_of_the_receiver_is_returned() {
     assert!(matches!(told, Err(RemoteTellError::TooLarge { .. })));
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![0; queued]));
     assert_eq!(a.count(LinkCount::LinksLost), 0);
+}
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// Returns a network on which a reply of 3 MiB takes longer than `silence_max`.
+fn network_with_slow_replies() -> Network {
+    Network::with(Delays {
+        to_acceptor: Duration::ZERO,
+        to_dialer: Duration::from_millis(500),
+    })
+}
+
+fn config_for_4_mib() -> LinkConfig {
+    LinkConfig {
+        message_bytes_max: 4 * MIB,
+        ..LinkConfig::default()
+    }
+}
+
+async fn echo_3_mib(r: RemoteRef<Msg>) -> Result<usize, RemoteAskError> {
+    let echo = r.ask(|reply| Msg::Echo("x".repeat(3 * MIB), reply));
+    echo.timeout(HOUR).await.map(|text| text.len())
+}
+
+/// The receiver stops reading while it writes the replies, so the later requests cannot be written.
+async fn check_backlog_of_replies(network: Network) {
+    let a = network.start("a", config_for_4_mib());
+    let b = network.start("b", config_for_4_mib());
+    let _relay = network.start("relay", config_for_4_mib());
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    soon(async { while r.ask(Msg::Noted).await.is_err() {} }).await;
+
+    let echoes: JoinSet<_> = (0..5).map(|_| echo_3_mib(r.clone())).collect();
+    assert_eq!(echoes.join_all().await, vec![Ok(3 * MIB); 5]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn backlog_of_replies_does_not_close_the_link() {
+    check_backlog_of_replies(network_with_slow_replies()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn backlog_of_replies_does_not_close_a_tunnel() {
+    check_backlog_of_replies(network_with_slow_replies().through_relay("relay")).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn large_reply_does_not_delay_later_requests() {
+    let network = network_with_slow_replies();
+    let a = network.start("a", config_for_4_mib());
+    let b = network.start("b", config_for_4_mib());
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    let echo = tokio::spawn(echo_3_mib(r.clone()));
+
+    for _ in 0..3 {
+        sleep(Duration::from_secs(1)).await;
+        let noted = r.ask(Msg::Noted).timeout(Duration::from_secs(5)).await;
+        assert_eq!(noted, Ok(vec![]));
+    }
+    assert!(!echo.is_finished());
+    assert_eq!(echo.await.unwrap(), Ok(3 * MIB));
 }

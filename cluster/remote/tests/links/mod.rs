@@ -1,4 +1,4 @@
-//! Black-box tests of remote references, over real sockets on loopback.
+//! Black-box tests of remote references, over real sockets on loopback or a network in memory.
 
 mod acknowledged;
 mod backpressure;
@@ -11,6 +11,7 @@ mod large;
 mod leaving;
 mod limits;
 mod loss;
+mod memory;
 mod monitoring;
 mod nesting;
 mod relay;

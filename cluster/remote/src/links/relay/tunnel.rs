@@ -11,7 +11,11 @@
 //! The request reuses frames that are harmless to a node without relays. Such a node refuses the
 //! number 0 as outdated, or replies that it has no actor with that name.
 
-use std::{net::SocketAddr, ops::ControlFlow};
+use std::{
+    net::SocketAddr,
+    pin::pin,
+    sync::atomic::{AtomicU64, Ordering},
+};
 
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -122,33 +126,51 @@ pub(crate) async fn serve(links: &Shared, mut near: Greeted) -> Result<(), LinkE
 
     // A closed socket answers input with a reset, which discards the bytes that it has not sent.
     // The sockets therefore stay open until both directions have ended.
+    let reads = AtomicU64::new(0);
     tokio::try_join!(
-        copy(links, &mut near.reader, &mut far.writer),
-        copy(links, &mut far.reader, &mut near.writer),
+        copy(links, &mut near.reader, &mut far.writer, &reads),
+        copy(links, &mut far.reader, &mut near.writer, &reads),
     )?;
     Ok(())
 }
 
 /// Copies one direction of a tunnel, and passes its end on. Fails only if an end is silent.
-async fn copy(links: &Shared, from: &mut Reader, to: &mut Writer) -> Result<(), LinkError> {
+/// `reads` counts the reads of both directions.
+async fn copy(
+    links: &Shared,
+    from: &mut Reader,
+    to: &mut Writer,
+    reads: &AtomicU64,
+) -> Result<(), LinkError> {
+    let silence_max = links.config.silence_max;
     let mut buffer = vec![0; BUFFER_BYTES];
     let mut is_writable = true;
     loop {
-        let step = timeout(links.config.silence_max, async {
-            let Ok(length @ 1..) = from.read(&mut buffer).await else {
-                // The direction ends whether or not the shutdown succeeds.
-                let _ = to.shutdown().await;
-                return ControlFlow::Break(());
-            };
+        let read = timeout(silence_max, from.read(&mut buffer)).await;
+        let Ok(length @ 1..) = read.map_err(|_| LinkError::Silent)? else {
+            // The direction ends whether or not the shutdown succeeds.
+            let shutdown = timeout(silence_max, to.shutdown()).await;
+            return shutdown.map(drop).map_err(|_| LinkError::Silent);
+        };
+        reads.fetch_add(1, Ordering::Relaxed);
 
-            // Unread input also causes a reset, so it is discarded after a failed write.
-            is_writable = is_writable
-                && to.write_all(&buffer[..length]).await.is_ok()
-                && to.flush().await.is_ok();
-            ControlFlow::Continue(())
-        });
-        if step.await.map_err(|_| LinkError::Silent)?.is_break() {
-            return Ok(());
+        // Unread input also causes a reset, so it is discarded after a failed write.
+        if !is_writable {
+            continue;
         }
+
+        // An acceptor may read nothing while it writes its replies, so a write can wait for as
+        // long as the other direction makes progress.
+        let mut writing = pin!(async {
+            to.write_all(&buffer[..length]).await.is_ok() && to.flush().await.is_ok()
+        });
+        is_writable = loop {
+            let reads_before = reads.load(Ordering::Relaxed);
+            match timeout(silence_max, &mut writing).await {
+                Ok(is_written) => break is_written,
+                Err(_) if reads.load(Ordering::Relaxed) > reads_before => {}
+                Err(_) => return Err(LinkError::Silent),
+            }
+        };
     }
 }
