@@ -24,6 +24,11 @@ pub struct LinkConfig {
     pub window: Window,
     /// The size of a link's send queue in bytes, above which senders wait. One message can exceed
     /// it. The default is 1 MiB.
+    ///
+    /// Replies cannot wait. Instead, a node reads no further messages of a link while its queued
+    /// replies exceed this size. Replies above 128 KiB may take `message_bytes_max` more. A reply
+    /// fails with [`AnswerTooLarge`](crate::RemoteAskError::AnswerTooLarge) if the queue would
+    /// exceed 16 times the larger of the two settings.
     pub queue_bytes_max: usize,
     /// The maximum number of pending asks to one node. Further asks are rejected. An ask that waits
     /// for credit counts from the time when it is sent. The default is 65,536.
@@ -38,13 +43,18 @@ pub struct LinkConfig {
     pub channels_max: usize,
     /// The timeout for connecting, and separately for the handshake. The default is 5 seconds.
     pub connect_timeout: Duration,
-    /// The maximum number of concurrent incoming handshakes. Further connections are refused. The
-    /// default is 64.
+    /// The maximum number of concurrent incoming handshakes. The default is 64.
+    ///
+    /// Further connections wait. If no handshake ends for a fifth of the `connect_timeout`, they are
+    /// refused, and their queued messages are lost as after any failed connection attempt.
     pub handshakes_max: usize,
     /// The interval between pings on an idle link. The default is 2 seconds.
+    ///
+    /// It must be below the `silence_max` of every other node. Otherwise that node closes idle
+    /// links, and monitors report it as unreachable.
     pub ping_interval: Duration,
-    /// A link is closed if nothing is received, or nothing can be written, for this long. The
-    /// default is 10 seconds.
+    /// A link is closed if nothing is received for this long, or if nothing can be written and no
+    /// reply arrives. It must be above the `ping_interval` of every node. The default is 10 seconds.
     pub silence_max: Duration,
     /// A link is closed if a frame is still incomplete this long after its first byte. A frame has
     /// at most 129 KiB, because larger messages are fragmented. The default is 30 seconds, which

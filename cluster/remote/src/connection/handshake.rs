@@ -29,7 +29,10 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::auth::{LinkKeys, Side, random};
+use super::{
+    auth::{LinkKeys, Side, random},
+    pipe::{StopReceiver, stopped},
+};
 use crate::{
     error::LinkError,
     frame::{self, Decoder, Frame, HANDSHAKE_FRAME_BYTES_MAX, Hello, Refusal, Welcome},
@@ -102,9 +105,14 @@ pub(crate) async fn dial(
 pub(crate) async fn accept(
     connection: Connection,
     local: &Local,
+    stop: &mut StopReceiver,
     judge: impl Fn(&Caller) -> Result<(), Refusal>,
 ) -> Result<(Greeted, Caller), LinkError> {
-    within(local.timeout, accept_untimed(connection, local, judge)).await
+    within(
+        local.timeout,
+        accept_untimed(connection, local, stop, judge),
+    )
+    .await
 }
 
 async fn within<T>(
@@ -192,10 +200,18 @@ async fn dial_untimed(
 async fn accept_untimed(
     mut connection: Connection,
     local: &Local,
+    stop: &mut StopReceiver,
     judge: impl Fn(&Caller) -> Result<(), Refusal>,
 ) -> Result<(Greeted, Caller), LinkError> {
+    // A shutdown ends only this first wait. After the `Welcome`, the dialer sends messages, and must
+    // learn from a refusal that none was read.
     let mut decoder = Decoder::new();
-    let judged = match receive(&mut connection.reader, &mut decoder).await {
+    let first = tokio::select! {
+        biased;
+        first = receive(&mut connection.reader, &mut decoder) => first,
+        _ = stopped(stop) => return Err(refuse(connection.writer, Refusal::Busy).await),
+    };
+    let judged = match first {
         Ok(Frame::Hello(hello)) => judge_hello(&hello, local, connection.identity.as_ref())
             .map(|caller| (caller, encoded(&hello), hello.message_bytes_max as usize)),
         // A peer that sends something else gets a refusal. After an I/O error, none could be sent.

@@ -6,7 +6,7 @@ use std::{
 };
 
 use tokio::{
-    sync::watch,
+    sync::{OwnedSemaphorePermit, watch},
     time::{sleep, timeout},
 };
 use treewarden_base::sync::MutexExt;
@@ -26,6 +26,9 @@ use crate::{
 
 /// The delay after `accept` fails, for example for lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+
+/// A connection waits for a running handshake to end for the `connect_timeout` divided by this.
+const PERMIT_WAIT_DIVISOR: u32 = 5;
 
 /// A link that is being served.
 pub(super) struct Served {
@@ -64,6 +67,7 @@ impl Shared {
     fn take_over(
         &self,
         caller: &Caller,
+        local: &Local,
         stop: StopSender,
         ended: watch::Receiver<()>,
     ) -> Result<Option<watch::Receiver<()>>, Refusal> {
@@ -72,6 +76,10 @@ impl Shared {
         // `close` takes the same lock, so it stops every link that is registered here.
         if self.closed.load(Ordering::SeqCst) {
             return Err(Refusal::Busy);
+        }
+        // `begin_boot` stops only the registered links, so it has missed a running handshake.
+        if self.id() != local.id {
+            return Err(Refusal::WrongNode);
         }
         match callers.get(&caller.key()) {
             Some(older) if older.link >= caller.call.link => return Err(Refusal::Outdated),
@@ -93,6 +101,7 @@ impl Shared {
 /// Accepts connections until the node shuts down.
 pub(super) async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
     let mut stop = shared.stop.subscribe();
+    let mut is_stalled = false;
     loop {
         let accepted = tokio::select! {
             accepted = transport.accept() => accepted,
@@ -108,7 +117,13 @@ pub(super) async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
         };
 
         // The peer is not authenticated yet, so the number of handshakes must be bounded.
-        let Ok(permit) = shared.handshakes.clone().try_acquire_owned() else {
+        let permit = tokio::select! {
+            biased;
+            permit = handshake_permit(&shared, is_stalled) => permit,
+            _ = stopped(&mut stop) => None,
+        };
+        is_stalled = permit.is_none();
+        let Some(permit) = permit else {
             turn_away(&shared, arriving);
             continue;
         };
@@ -126,7 +141,7 @@ pub(super) async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
                 Ok((greeted, caller)) if links.is_tunnel(&caller) => {
                     links.spawn_until_closed(relay(links.clone(), greeted));
                 }
-                Ok((greeted, caller)) => serve(&links, greeted, caller).await,
+                Ok((greeted, caller)) => serve(&links, greeted, caller, &local).await,
                 Err(LinkError::Refused(why)) => {
                     tracing::debug!(%why, "a link was refused");
                     links.counters.note_refused(why);
@@ -141,16 +156,34 @@ pub(super) async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
     }
 }
 
+/// Waits until another handshake may start, because a refusal would lose the dialer's messages.
+///
+/// `is_stalled` means that the last wait has timed out. Further connections then do not wait, or
+/// each would add its timeout to that of the next.
+async fn handshake_permit(shared: &Shared, is_stalled: bool) -> Option<OwnedSemaphorePermit> {
+    let handshakes = shared.handshakes.clone();
+    if is_stalled {
+        return handshakes.try_acquire_owned().ok();
+    }
+    let limit = shared.config.connect_timeout / PERMIT_WAIT_DIVISOR;
+    timeout(limit, handshakes.acquire_owned()).await.ok()?.ok()
+}
+
 /// Establishes an incoming connection and runs the handshake.
 async fn greet(
     links: &Shared,
     arriving: Box<dyn Arriving>,
     local: &Local,
 ) -> Result<(Greeted, Caller), LinkError> {
-    let connection = timeout(links.config.connect_timeout, arriving.establish())
-        .await
-        .map_err(|_| LinkError::Refused(Refusal::TooSlow))??;
-    handshake::accept(connection, local, |caller| links.judge(caller)).await
+    let mut stop = links.stop.subscribe();
+    let connection = tokio::select! {
+        biased;
+        established = timeout(links.config.connect_timeout, arriving.establish()) => {
+            established.map_err(|_| LinkError::Refused(Refusal::TooSlow))??
+        }
+        _ = stopped(&mut stop) => return Err(LinkError::Refused(Refusal::Busy)),
+    };
+    handshake::accept(connection, local, &mut stop, |caller| links.judge(caller)).await
 }
 
 /// Refuses a connection as `Busy`, without waiting.
@@ -177,13 +210,13 @@ async fn relay(shared: Arc<Shared>, greeted: Greeted) {
 }
 
 /// Serves an incoming link after its handshake.
-async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller) {
+async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller, local: &Local) {
     let stop = StopSender::new(None);
     let mut told_to_stop = stop.subscribe();
 
     // Nothing is sent on this channel. Dropping `at_work` signals that this link has ended.
     let (at_work, ended) = watch::channel(());
-    let older = match shared.take_over(&caller, stop, ended) {
+    let older = match shared.take_over(&caller, local, stop, ended) {
         Ok(older) => older,
         Err(reason) => {
             shared.counters.note_refused(reason);

@@ -1,12 +1,17 @@
 use std::time::Duration;
 
-use tokio::{io::AsyncWriteExt, net::TcpStream};
+use tokio::{
+    io::AsyncWriteExt,
+    net::TcpStream,
+    time::{Instant, sleep},
+};
 use treewarden_remote::{
     Lane, LinkConfig, LinkCount, Location, PROTOCOL, Refusal,
     frame::{self, Decoder, Frame, HANDSHAKE_FRAME_BYTES_MAX, Hello},
 };
 use treewarden_runtime::AskError;
 
+use super::memory::Network;
 use super::support::*;
 
 /// Asks a default node from a node with the spec `caller`, and expects both to count a refusal.
@@ -173,4 +178,54 @@ async fn invalid_handshakes_are_refused_with_their_reason() {
         assert_eq!(refused(why), 1, "{why}");
     }
     assert_eq!(refused(Refusal::NotAHandshake), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn link_to_a_boot_that_ends_during_the_handshake_is_refused() {
+    for after_ms in (5..50).step_by(10) {
+        let network = Network::new();
+        let a = network.start("a", LinkConfig::default());
+        let b = network.start("b", LinkConfig::default());
+        b.expose("r", Recorder::default());
+        let r = a.remote(&b, "r");
+
+        r.try_tell(Msg::Note(1)).unwrap();
+        sleep(Duration::from_millis(after_ms)).await;
+        b.links.begin_boot(id("b", 2));
+        sleep(Duration::from_secs(1)).await;
+
+        let noted = r.ask(Msg::Noted).await;
+        assert!(noted.is_err(), "{noted:?} after {after_ms} ms");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn silent_connection_does_not_delay_a_shutdown() {
+    let network = Network::new();
+    let b = network.start("b", LinkConfig::default());
+    let _silent = network.connect(b.links.local_addr()).unwrap();
+    sleep(Duration::from_millis(100)).await;
+
+    let began = Instant::now();
+    b.links.shutdown().await;
+    assert_eq!(began.elapsed(), Duration::ZERO);
+}
+
+#[tokio::test(start_paused = true)]
+async fn burst_of_dials_above_handshakes_max_loses_no_tell() {
+    let network = Network::new();
+    let config = LinkConfig {
+        handshakes_max: 2,
+        ..LinkConfig::default()
+    };
+    let b = network.start("b", config);
+    let recorder = b.expose("r", Recorder::default());
+
+    let start = |number| network.start(&format!("a{number}"), LinkConfig::default());
+    let senders: Vec<_> = (0..10).map(start).collect();
+    for sender in &senders {
+        sender.remote(&b, "r").try_tell(Msg::Note(1)).unwrap();
+    }
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(recorder.ask(Msg::Noted).await, Ok(vec![1; 10]));
 }
