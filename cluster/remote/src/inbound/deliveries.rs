@@ -7,8 +7,9 @@
 //! handled, it is remembered until no further attempt can arrive, and duplicates are acknowledged
 //! immediately. Otherwise it is forgotten, and the next attempt is treated as the first.
 //!
-//! A sender *releases* an acknowledged delivery if none of its attempts can still be in transit.
-//! Other deliveries, and all those of senders up to release 0.1.6, expire after their deadline.
+//! A sender *releases* a delivery that has ended, once none of its attempts can be in transit. A
+//! delivery without a release expires after its deadline. That applies to all deliveries of senders
+//! up to release 0.1.6, and to those that outlast the boot of their sender.
 //!
 //! The number of deliveries is limited per sending node, across all its boots. Further deliveries
 //! are refused until some are released or expire. An inactive sender is removed when its deliveries
@@ -25,11 +26,11 @@ use treewarden_base::env::HashMap;
 use treewarden_membership::swim::{BootUid, NodeName};
 
 /// The maximum number of remembered deliveries per sending node.
-const REMEMBERED_MAX: usize = 65_536;
+pub(crate) const REMEMBERED_MAX: usize = 65_536;
 
 /// How long a delivery is remembered after its deadline. The last attempt can be in transit for as
 /// long as a link may be silent.
-const REMEMBERED_AFTER: Duration = Duration::from_secs(60);
+pub(crate) const REMEMBERED_AFTER: Duration = Duration::from_secs(60);
 
 /// Identifies a delivery among those of its sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -33,6 +33,9 @@ const PINGS_PER_CHECK: u32 = 10;
 /// The interval at which a dial checks whether the address of its node has become known.
 const LOCATE_INTERVAL: Duration = Duration::from_millis(20);
 
+/// The interval at which a link sends the releases of deliveries that are due.
+const RELEASE_INTERVAL: Duration = Duration::from_secs(10);
+
 /// Dials after `pause`, serves the link until it ends, and then reports the loss to `peer`.
 pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Duration) {
     let mut stop = peer.stop_receiver();
@@ -80,6 +83,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
                     () = route.replaced() => LinkError::Replaced,
                     Err(why) = receiving => why,
                     never = close_when_unused(&peer, &links) => match never {},
+                    never = release_deliveries(&peer) => match never {},
                 }
             };
             let why = pipe::run(
@@ -126,6 +130,13 @@ async fn close_when_unused(peer: &Peer, links: &Shared) -> Infallible {
         if links.directory.closes_unused_links() {
             peer.close_if_unused();
         }
+    }
+}
+
+async fn release_deliveries(peer: &Peer) -> Infallible {
+    loop {
+        peer.advance_releases();
+        sleep(RELEASE_INTERVAL).await;
     }
 }
 

@@ -27,7 +27,7 @@ use crate::{
     inbound::deliveries::DeliveryId,
     message::{Cold, Exported, Note, Outgoing, RemoteMessage, Sink, hand_over, next_number},
     outbound::{
-        peer::Target,
+        peer::{Peer, Target},
         ticket::{Ticket, Unsent},
     },
 };
@@ -123,16 +123,24 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
 
         // All attempts have the same ID, by which the receiver recognizes a repeat.
         let delivery = peer.next_delivery();
+        let mut remembered = Remembered {
+            peer,
+            delivery,
+            expires_soon: deadline <= Instant::now() + TIMEOUT_DEFAULT,
+            needs_release: false,
+        };
+
         let mut attempts = 0;
         let mut may_have_been_handled = false;
         let mut may_be_in_transit = false;
         loop {
             let context = context.clone().with_attempt(attempts);
+            remembered.needs_release = true;
             let outcome = attempt(self.target, &payload, context, delivery, deadline).await;
             let Err(reason) = outcome else {
                 // An attempt on a lost link could still arrive, and must be recognized then.
                 if !may_be_in_transit {
-                    peer.release_delivery(delivery);
+                    remembered.release();
                 }
                 return Ok(());
             };
@@ -141,6 +149,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
             attempts += 1;
             may_have_been_handled |= !reason.is_safe_to_retry();
             may_be_in_transit |= reason == AskError::Disconnected.into();
+            remembered.needs_release = may_have_been_handled;
             let reason = reason.without_not_connected();
 
             // A reference belongs to one boot and each attempt has the same bytes, so these errors
@@ -163,6 +172,35 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
                 });
             }
             sleep(pause).await;
+        }
+    }
+}
+
+/// The receiver's record of a delivery. If this guard is dropped, the record is released later.
+struct Remembered<'a> {
+    peer: &'a Peer,
+    delivery: DeliveryId,
+    /// Whether the deadline is so near that the receiver can do without a release.
+    expires_soon: bool,
+    /// Whether the receiver may have a record, or may still create one.
+    needs_release: bool,
+}
+
+impl Remembered<'_> {
+    fn release(mut self) {
+        self.needs_release = false;
+        if self.expires_soon {
+            self.peer.release_once(self.delivery);
+        } else {
+            self.peer.release(self.delivery);
+        }
+    }
+}
+
+impl Drop for Remembered<'_> {
+    fn drop(&mut self) {
+        if self.needs_release && !self.expires_soon {
+            self.peer.release_later(self.delivery);
         }
     }
 }

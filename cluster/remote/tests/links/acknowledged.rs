@@ -6,13 +6,15 @@ use std::{
         Arc,
         atomic::{AtomicU32, Ordering},
     },
+    task::Waker,
     time::Duration,
 };
 
-use tokio::sync::Semaphore;
-use treewarden_remote::{DeliveryError, LinkCount, Location, RemoteAskError};
+use tokio::{sync::Semaphore, time::sleep};
+use treewarden_remote::{DeliveryError, LinkConfig, LinkCount, Location, RemoteAskError};
 use treewarden_runtime::{Actor, AskError, Context, Failure, Mailbox, Reply, SpawnOptions};
 
+use super::memory::Network;
 use super::support::*;
 
 #[tokio::test]
@@ -333,4 +335,49 @@ async fn endless_backoff_ends_a_delivery_after_one_attempt() {
         delivered,
         Err(DeliveryError::NotHandled { attempts: 1, .. })
     ));
+}
+
+/// Sends the first attempt of a delivery, and drops it.
+fn abandon(delivery: impl IntoFuture) {
+    let delivery = std::pin::pin!(delivery.into_future());
+    let polled = delivery.poll(&mut std::task::Context::from_waker(Waker::noop()));
+    assert!(polled.is_pending());
+}
+
+#[tokio::test(start_paused = true)]
+async fn ended_deliveries_with_a_long_timeout_leave_the_receiver() {
+    const REMEMBERED_MAX: u64 = 65_536;
+    let network = Network::new();
+    let a = network.start("a", LinkConfig::default());
+    let b = network.start("b", LinkConfig::default());
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    let endless = |number| r.deliver(Msg::Note(number)).timeout(Duration::MAX);
+    r.ask(Msg::Noted).await.unwrap();
+
+    // The first is dropped. The second loses its acknowledgement, and the third its release.
+    abandon(endless(0));
+    r.ask(Msg::Noted).await.unwrap();
+    let cut = async {
+        sleep(Duration::from_millis(15)).await;
+        network.cut();
+    };
+    assert_eq!(tokio::join!(endless(1).into_future(), cut).0, Ok(()));
+    assert_eq!(b.count(LinkCount::DuplicatesDropped), 1);
+    assert_eq!(endless(2).await, Ok(()));
+    network.cut();
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(r.ask(Msg::Noted).await, Ok(vec![0, 1, 2]));
+    sleep(Duration::from_secs(90)).await;
+
+    // The last of these is refused if the receiver still remembers one of the three.
+    for number in 1..REMEMBERED_MAX {
+        abandon(r.deliver(Msg::Note(number)));
+        if number % 1000 == 0 {
+            r.ask(|reply| Msg::Echo(String::new(), reply))
+                .await
+                .unwrap();
+        }
+    }
+    assert_eq!(r.deliver(Msg::Note(0)).await, Ok(()));
 }

@@ -4,15 +4,22 @@ use std::{
     pin::pin,
     sync::Arc,
     task::{Context, Waker},
+    time::Duration,
 };
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::Semaphore;
+use tokio::{
+    sync::Semaphore,
+    time::{sleep, timeout},
+};
 use tracing::Level;
-use treewarden_remote::{Awaiting, LinkCount, RemoteAskError, RemoteMessage, RemoteTellError};
-use treewarden_runtime::AskError;
+use treewarden_remote::{
+    Awaiting, LinkConfig, LinkCount, RemoteAskError, RemoteMessage, RemoteTellError,
+};
+use treewarden_runtime::{AskError, Reply};
 use treewarden_testkit::LogCapture;
 
+use super::memory::Network;
 use super::support::*;
 
 const BACKLOG: u64 = 1500;
@@ -164,4 +171,46 @@ async fn open_channel_to_a_leaving_node_accepts_no_tell() {
     drop(leave);
     soon(r.tell(Msg::Note(3))).await.unwrap();
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1, 3]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn confirmation_waits_for_a_reply_on_a_channel_closed_earlier() {
+    let network = Network::new();
+    let a = network.start("a", LinkConfig::default());
+    let b = network.start("b", LinkConfig::default());
+    let local = b.expose("r", Recorder::default());
+    let links = a.links.weak().upgrade().unwrap();
+
+    // The channel is closed and has no reference, while the actor still holds the reply.
+    let hold = Msg::Hold(Reply::from_fn(drop));
+    a.remote(&b, "r").tell(hold).await.unwrap();
+    links.deliver_accepted(&b.id, None, Awaiting::Arrival).await;
+
+    let is_confirmed = async |names: Option<&[String]>| {
+        let confirmed = links.deliver_accepted(&b.id, names, Awaiting::Replies);
+        timeout(Duration::from_secs(5), confirmed).await.is_ok()
+    };
+    assert!(!is_confirmed(None).await);
+    assert!(!is_confirmed(Some(&["r".into()])).await);
+    assert!(is_confirmed(Some(&["other".into()])).await);
+
+    local.tell(Msg::Stop).await.unwrap();
+    assert!(is_confirmed(None).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn steady_large_messages_do_not_postpone_a_confirmation() {
+    let network = Network::new();
+    let a = network.start("a", LinkConfig::default());
+    let b = network.start("b", LinkConfig::default());
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    let sending =
+        tokio::spawn(async move { while r.tell(Msg::Text("x".repeat(200_000))).await.is_ok() {} });
+    sleep(Duration::from_millis(500)).await;
+
+    let links = a.links.weak().upgrade().unwrap();
+    let confirmed = links.deliver_accepted(&b.id, None, Awaiting::Arrival);
+    timeout(Duration::from_secs(5), confirmed).await.unwrap();
+    assert!(!sending.is_finished());
 }

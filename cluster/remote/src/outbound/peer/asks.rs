@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, ops::RangeInclusive};
 
+use super::TargetKey;
 use crate::{connection::numbered::Numbered, message::Sink};
 
 /// The positions of all messages of a channel.
@@ -23,6 +24,13 @@ pub(super) struct Asks {
     /// Exists from the first search until no ask is pending, so that a link without refusals does
     /// not maintain it.
     by_message: Option<BTreeSet<Key>>,
+    /// Channels that were closed while they had pending asks. Those may have ended since.
+    closed: Vec<ClosedChannel>,
+}
+
+struct ClosedChannel {
+    number: u32,
+    target: TargetKey,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -94,6 +102,31 @@ impl Asks {
 
     pub(super) fn has_any_on(&mut self, channel: u32) -> bool {
         self.numbers_in(channel, ALL_MESSAGES).next().is_some()
+    }
+
+    /// Records the target of a closed channel, whose asks stay pending until their replies arrive.
+    pub(super) fn note_closed(&mut self, number: u32, target: &TargetKey) {
+        if !self.has_any_on(number) {
+            return;
+        }
+
+        // At this length, at least half of the entries have no ask any more.
+        if self.closed.len() >= 2 * self.len() {
+            let mut closed = std::mem::take(&mut self.closed);
+            closed.retain(|channel| self.has_any_on(channel.number));
+            self.closed = closed;
+        }
+        let target = target.clone();
+        self.closed.push(ClosedChannel { number, target });
+    }
+
+    /// Returns the numbers of the closed channels to matching targets that may have pending asks.
+    pub(super) fn closed_channels(&self, is_meant: impl Fn(&TargetKey) -> bool) -> Vec<u32> {
+        let meant = self
+            .closed
+            .iter()
+            .filter(|channel| is_meant(&channel.target));
+        meant.map(|channel| channel.number).collect()
     }
 
     pub(super) fn into_values(self) -> impl Iterator<Item = AskInFlight> {

@@ -4,7 +4,7 @@
 //! closed only after the senders that were already waiting for it, so none of them gets an error.
 //! Later senders open it again.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use tokio::time::sleep;
 
@@ -41,17 +41,22 @@ impl Peer {
     /// Waits for the messages to the actors with these names, or with `None` to all actors of the
     /// application. It also returns if the link is lost.
     pub(crate) async fn deliver_accepted(&self, names: Option<&[String]>, awaiting: Awaiting) {
-        let mut closed = Vec::new();
         for _ in 0..PASSES {
             let mut steps = self.locked().first_steps(names);
             self.until(|state| {
-                steps.retain_mut(|step| !state.advance(step, &mut closed));
+                steps.retain_mut(|step| !state.advance(step));
                 steps.is_empty()
             })
             .await;
         }
 
+        // This includes the channels that were closed before this call, for example by a flush.
         if awaiting == Awaiting::Replies {
+            let names = names.map(|names| BTreeSet::from_iter(names.iter().map(String::as_str)));
+            let mut closed = self.locked().asks.closed_channels(|target| match &names {
+                Some(names) => !target.is_endpoint && names.contains(&*target.name),
+                None => target.is_of_application(),
+            });
             self.until(|state| {
                 closed.retain(|channel| state.asks.has_any_on(*channel));
                 closed.is_empty()
@@ -92,9 +97,8 @@ impl State {
         slots.into_iter().filter_map(step).collect()
     }
 
-    /// Takes the next step if it can, and returns whether the channel is done. The number of a
-    /// channel that it closes is added to `closed`.
-    fn advance(&mut self, step: &mut Step, closed: &mut Vec<u32>) -> bool {
+    /// Takes the next step if it can, and returns whether the channel is done.
+    fn advance(&mut self, step: &mut Step) -> bool {
         let (slot, ahead) = match step {
             Step::Waiting(slot, ahead) => (*slot, ahead),
             Step::Closing(number) => return !self.slot_of_number.contains_key(number),
@@ -103,13 +107,11 @@ impl State {
             return true;
         };
 
-        // A fragmented message must be written completely before the close.
         let is_ahead = |first: &Arc<Ticket>| ahead.iter().any(|ticket| Arc::ptr_eq(ticket, first));
-        if channel.is_sending_large
-            || channel
-                .line
-                .front()
-                .is_some_and(|first| is_ahead(&first.ticket))
+        if channel
+            .line
+            .front()
+            .is_some_and(|first| is_ahead(&first.ticket))
         {
             return false;
         }
@@ -117,11 +119,7 @@ impl State {
             return true;
         };
 
-        if !channel.is_closing {
-            self.idle.retain(|&idle| idle != slot);
-            self.close(slot);
-        }
-        closed.push(number);
+        self.close_after_queued(slot);
         *step = Step::Closing(number);
         false
     }

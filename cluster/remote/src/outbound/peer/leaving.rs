@@ -47,7 +47,9 @@ impl Peer {
             }
         }
         for slot in Vec::from_iter(state.slot_of_number.values().copied()) {
-            state.close_if_flushing(slot);
+            if state.is_flushing(slot) {
+                state.close_after_queued(slot);
+            }
         }
 
         drop(state);
@@ -94,17 +96,6 @@ impl Peer {
 }
 
 impl State {
-    /// Closes a channel for a flush. A fragmented message must be written completely before that.
-    pub(super) fn close_if_flushing(&mut self, slot: ChannelId) {
-        if self.is_flushing(slot) {
-            let channel = self.channel(slot);
-            if !channel.is_closing && !channel.is_sending_large {
-                self.idle.retain(|&idle| idle != slot);
-                self.close(slot);
-            }
-        }
-    }
-
     pub(super) fn is_flushing(&mut self, slot: ChannelId) -> bool {
         self.flush.is_some() && self.channel(slot).key.is_of_application()
     }

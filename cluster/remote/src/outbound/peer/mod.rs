@@ -21,6 +21,7 @@ mod draining;
 mod leaving;
 mod locked;
 mod places;
+mod releases;
 mod state;
 mod target;
 mod unused;
@@ -53,7 +54,7 @@ use crate::{
     },
     counters::{LinkCount, LinkCounters, WARNING_INTERVAL},
     error::{LinkError, RemoteAskError},
-    frame::{Frame, Nack, RELEASES_DELIVERY, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
+    frame::{Frame, Nack, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
     inbound::deliveries::DeliveryId,
     lane::Lane,
     links::Shared,
@@ -207,12 +208,6 @@ impl Peer {
         links.map_or(nobody, |links| links.next_delivery())
     }
 
-    /// Lets the other node forget a delivery of which no further attempt can arrive.
-    pub(crate) fn release_delivery(&self, delivery: DeliveryId) {
-        let number = delivery.number | RELEASES_DELIVERY;
-        self.locked().queue.push(&Frame::Demonitor { number });
-    }
-
     /// Returns the delay after this many failed attempts.
     pub(crate) fn pause(&self, attempts: u32) -> Duration {
         self.config.backoff(attempts)
@@ -344,6 +339,7 @@ impl Peer {
         state.message_bytes_max = message_bytes_max;
         let oversized = state.withdraw_oversized(&self.config, &mut aftermath);
 
+        state.repeat_releases();
         state.read_at_shutdown = None;
         if std::mem::take(&mut state.is_broken) {
             self.counters.note_link_change();

@@ -14,6 +14,7 @@ use super::{
     asks::{AskInFlight, Asks},
     leaving::Unconfirmed,
     places::{Place, Places},
+    releases::Releases,
     target::{Target, TargetKey},
 };
 use crate::{
@@ -62,6 +63,7 @@ pub(super) struct State {
     /// Channels with waiting senders that have credit but need queue capacity.
     pub(super) waiting_for_room: VecDeque<ChannelId>,
     pub(super) asks: Asks,
+    pub(super) releases: Releases,
     /// Fragmented replies that are being reassembled.
     pub(super) answers: LargeIn<u64, ()>,
     pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
@@ -116,6 +118,8 @@ pub(super) struct Channel {
     pub(super) is_waiting_for_room: bool,
     /// Whether a fragmented message is being written. Later messages wait for it.
     pub(super) is_sending_large: bool,
+    /// Whether the channel is closed once that message has been written.
+    closes_after_large: bool,
 }
 
 /// The point at which the receiver has refused a channel.
@@ -161,6 +165,7 @@ impl State {
             next_channel_number: 0,
             waiting_for_room: VecDeque::new(),
             asks: Asks::default(),
+            releases: Releases::default(),
             answers: LargeIn::new(),
             monitors: HashMap::default(),
             silence: None,
@@ -189,6 +194,7 @@ impl State {
             line: VecDeque::new(),
             is_waiting_for_room: false,
             is_sending_large: false,
+            closes_after_large: false,
         };
         let slot = self.channels.insert(channel);
         self.slot_of_key.insert(key, slot);
@@ -269,6 +275,18 @@ impl State {
         }
     }
 
+    /// Closes an open channel after the messages that it has queued. A fragmented message must be
+    /// written completely before that.
+    pub(super) fn close_after_queued(&mut self, slot: ChannelId) {
+        let channel = self.channel(slot);
+        if channel.is_sending_large {
+            channel.closes_after_large = true;
+        } else if !channel.is_closing {
+            self.idle.retain(|&idle| idle != slot);
+            self.close(slot);
+        }
+    }
+
     /// Handles the receiver's confirmation that a channel is closed.
     pub(super) fn closed(&mut self, number: u32, config: &LinkConfig, aftermath: &mut Aftermath) {
         self.silence = None;
@@ -281,10 +299,16 @@ impl State {
     /// Resets a channel that is no longer open. Waiting senders reopen it, and it is removed if it
     /// has no references.
     fn reset_channel(&mut self, slot: ChannelId, config: &LinkConfig, aftermath: &mut Aftermath) {
-        let channel = self.channel(slot);
-        channel.number = None;
+        let channel = self.channels.get_mut(slot).expect(CHANNEL_LIVES);
+        if let Some(number) = channel.number.take()
+            && channel.asked > 0
+        {
+            self.asks.note_closed(number, &channel.key);
+        }
+
         let was_closing = std::mem::take(&mut channel.is_closing);
         channel.is_sending_large = false;
+        channel.closes_after_large = false;
         channel.credit = SendCredit::new();
         channel.sent = 0;
         let is_unreferenced = channel.target.strong_count() == 0;
@@ -610,8 +634,11 @@ impl State {
         let Some(&slot) = self.slot_of_number.get(&number) else {
             return;
         };
-        self.channel(slot).is_sending_large = false;
-        self.close_if_flushing(slot);
+        let channel = self.channel(slot);
+        channel.is_sending_large = false;
+        if std::mem::take(&mut channel.closes_after_large) {
+            self.close_after_queued(slot);
+        }
         self.serve_channel(slot, config, aftermath);
     }
 
@@ -719,6 +746,7 @@ impl State {
             channel.sent = 0;
             channel.is_waiting_for_room = false;
             channel.is_sending_large = false;
+            channel.closes_after_large = false;
             channel.return_waiting(cause, aftermath);
         }
 

@@ -17,6 +17,7 @@ impl Peer {
         if state.queue.take_used()
             || !matches!(state.phase, Phase::Open { .. })
             || !state.asks.is_empty()
+            || state.releases.is_waiting()
             || !state.monitors.is_empty()
             || (state.channels.values_mut())
                 .any(|channel| channel.is_closing || !channel.line.is_empty())
