@@ -663,6 +663,11 @@ where
 
         // The guard exists before the request is queued, so that every exit unregisters the ask.
         let mut in_flight = InFlight::new(peer, &outgoing);
+        if !answer.is_empty() {
+            // The question has used up its reply, so a reply in the message is another asker's.
+            in_flight.number = None;
+        }
+
         match target.send(outgoing) {
             // The request is queued. `hand_over` only drops the message, whose reply the encoding
             // has taken out.

@@ -84,7 +84,7 @@ impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
 
         // Further replies belong to other askers. A failure is passed on to them, so the request
         // cannot be repeated.
-        let can_repeat = originals.len() == 1;
+        let can_repeat = originals.len() == 1 && has_own_reply(&state);
         state.locked().originals = originals;
 
         Ok(Self {
@@ -125,11 +125,20 @@ impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
         let copy = Box::new(copy.map_err(RemoteAskError::from_encode)?);
         let state = self.state.clone();
         Ok(move |reply| {
-            let earlier = state.locked().reply.replace(reply);
-            drop(earlier);
+            // Otherwise no answer can come, and dropping `reply` ends the ask.
+            if has_own_reply(&state) {
+                let earlier = state.locked().reply.replace(reply);
+                drop(earlier);
+            }
             *copy
         })
     }
+}
+
+/// Returns whether the reply that was passed to the question still exists. It has the only weak
+/// reference to the state.
+fn has_own_reply<T: Send + 'static>(state: &Arc<Mutex<State<T>>>) -> bool {
+    Arc::weak_count(state) > 0
 }
 
 /// Receives the answers to one copy of the request. Its replies keep it alive, because a receiver
