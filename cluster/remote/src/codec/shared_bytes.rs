@@ -107,6 +107,10 @@ impl<'de> Deserialize<'de> for SharedBytes {
                 Ok(bytes.into())
             }
 
+            fn visit_str<E: Error>(self, text: &str) -> Result<Bytes, E> {
+                self.visit_bytes(text.as_bytes())
+            }
+
             // Formats without a type for bytes, such as JSON, encode them as a sequence.
             fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Bytes, A::Error> {
                 let mut bytes = Vec::new();

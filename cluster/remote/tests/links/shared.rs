@@ -96,3 +96,13 @@ async fn shared_bytes_arrive_intact_under_tls() {
     let b = Node::start_with(&world, id("b", 1), spec("b")).await;
     check(&a, &b).await;
 }
+
+#[test]
+fn shared_bytes_are_decoded_from_a_string() {
+    #[derive(serde::Deserialize)]
+    struct Upload {
+        body: treewarden_remote::SharedBytes,
+    }
+    let upload: Upload = toml::from_str("body = 'abc'").unwrap();
+    assert_eq!(upload.body[..], *b"abc");
+}
