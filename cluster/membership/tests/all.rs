@@ -4,5 +4,6 @@
 #![allow(clippy::disallowed_methods, reason = "tests spawn as programs do")]
 
 mod alone;
+mod machines;
 mod members;
 mod metadata;

@@ -115,6 +115,9 @@ pub enum Event {
     },
     /// This boot is down, and no longer takes part. Unless it left, it waits for a chance to
     /// rejoin.
+    ///
+    /// If a later process replaces a boot that the policy has declared down, the event is emitted
+    /// again with [`DownReason::Replaced`].
     SelfDown {
         /// The reason.
         reason: DownReason,

@@ -16,6 +16,8 @@ use treewarden_base::env::HashMap;
 
 /// The maximum number of payloads that are queued for an address during the handshake.
 const WAITING_MAX: usize = 2;
+/// The age at which a queued payload is discarded. A challenge can come long after its hello was lost.
+const WAITING_TIME_MAX: Duration = Duration::from_secs(10);
 /// The payload size of a hello. It equals that of a challenge, which prevents amplification.
 const HELLO_BYTES: usize = COOKIE_BYTES + 8;
 /// The idle time after which a smaller boot can take over a session immediately. Before that, the
@@ -84,9 +86,16 @@ struct Peer {
     /// that is at most this, and greater than `challenged_last`.
     sent_last: u64,
     challenged_last: u64,
-    waiting: VecDeque<Vec<u8>>,
+    waiting: VecDeque<Waiting>,
     heard_at: Duration,
     used_at: Duration,
+}
+
+/// A payload that waits for its session.
+#[derive(Debug)]
+struct Waiting {
+    payload: Vec<u8>,
+    since: Duration,
 }
 
 /// Fills a buffer with unpredictable bytes.
@@ -173,6 +182,7 @@ impl SecureSessions {
     ///
     /// For an address without a session, the datagram is a hello, and the payload is queued until
     /// the response arrives. At most two payloads are queued; beyond that, the oldest is dropped.
+    /// A payload is also dropped after 10 seconds.
     #[must_use]
     pub fn seal(&mut self, now: Duration, to: SocketAddr, payload: Vec<u8>) -> Vec<u8> {
         self.make_room(to, now);
@@ -184,7 +194,10 @@ impl SecureSessions {
         if peer.waiting.len() == WAITING_MAX {
             peer.waiting.pop_front();
         }
-        peer.waiting.push_back(payload);
+        peer.waiting.push_back(Waiting {
+            payload,
+            since: now,
+        });
         self.seal_as(to, Kind::Hello, BootUid(0), &[0; HELLO_BYTES])
     }
 
@@ -395,7 +408,8 @@ impl SecureSessions {
         Ok(Opened::Answer(
             waiting
                 .into_iter()
-                .map(|payload| self.seal_for_known(contacted, &payload))
+                .filter(|waiting| now.saturating_sub(waiting.since) < WAITING_TIME_MAX)
+                .map(|waiting| self.seal_for_known(contacted, &waiting.payload))
                 .collect(),
         ))
     }

@@ -15,7 +15,7 @@ use crate::swim::metadata::{Metadata, MetadataError, RECORD_BYTES_MAX, Record};
 use crate::swim::notice::NoticeError;
 use crate::swim::table::Group;
 use crate::swim::timers::Timer;
-use crate::swim::wire::{Versions, record_bytes, trailing_bytes};
+use crate::swim::wire::{Versions, epoch_of, record_bytes, trailing_bytes};
 
 /// The reason why a command was rejected. The state is unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -72,8 +72,9 @@ pub fn check_record(record: &Record) -> Result<(), MetadataError> {
 }
 
 impl Machine {
-    /// Adds seed addresses and contacts them immediately. Each is retried, without a time limit,
-    /// while no member is known at that address. This method can be called repeatedly.
+    /// Adds seed addresses. They are contacted immediately if no other live member is known, and
+    /// otherwise from time to time. Each is retried, without a time limit, while no member is known
+    /// at that address. This method can be called repeatedly.
     ///
     /// # Errors
     ///
@@ -203,6 +204,25 @@ impl Machine {
             return;
         }
         self.epoch_seen = epoch;
+        self.publish_epoch();
+    }
+
+    /// Publishes the greatest epoch after a boot has ended, if no live member has it in its record.
+    /// A joiner would not learn it otherwise. Only the member with the smallest name does that.
+    pub(super) fn inherit_epoch(&mut self) {
+        if epoch_of(&self.record) >= self.epoch_seen {
+            return;
+        }
+        let live = self.table.group(Group::Live).iter();
+        let is_left_to_another = live.filter_map(|slot| self.table.get(*slot)).any(|member| {
+            member.id.name < self.id.name || epoch_of(&member.record) >= self.epoch_seen
+        });
+        if !is_left_to_another {
+            self.publish_epoch();
+        }
+    }
+
+    fn publish_epoch(&mut self) {
         if matches!(self.life, Life::Up) {
             let same = self.replace_record(self.record.metadata.clone());
             debug_assert!(same.is_ok(), "the metadata was in bounds before");

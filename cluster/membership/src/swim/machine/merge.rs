@@ -78,6 +78,7 @@ impl Machine {
             self.unreachable_changed();
         }
         self.greet(slot, update);
+        self.inherit_epoch();
     }
 
     /// Emits the events, and schedules the probes and gossip, for a newly known boot.
@@ -283,6 +284,10 @@ impl Machine {
             self.unreachable_changed();
         } else if after.is_some_and(State::is_down) {
             self.side_changed();
+        }
+
+        if after.is_some_and(State::is_down) {
+            self.inherit_epoch();
         }
     }
 

@@ -41,7 +41,7 @@ pub use commands::CommandError;
 pub use commands::check_record;
 use contact::Contacts;
 use probing::{Probes, Relay};
-use quorum_contact::Questions;
+use quorum_contact::{FormerView, Questions};
 use rejoin::{Downed, Lives};
 use streams::Conversation;
 use sync::AntiEntropy;
@@ -91,9 +91,7 @@ pub struct Machine {
     unreachable_changed_at: Duration,
     lease: Lease,
     questions: Questions,
-    /// The size of the last view before a rejoin. It is reset to zero once more than half that many
-    /// members are known again.
-    electorate: usize,
+    former_view: FormerView,
 
     transmits: VecDeque<Transmit>,
     calls: VecDeque<StreamCall>,
@@ -165,7 +163,7 @@ impl Machine {
             unreachable_changed_at: now,
             lease: Lease::default(),
             questions: Questions::default(),
-            electorate: 0,
+            former_view: FormerView::default(),
             transmits: VecDeque::new(),
             calls: VecDeque::new(),
             conversation: None,

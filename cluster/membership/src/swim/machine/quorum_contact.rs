@@ -6,7 +6,7 @@
 //! check: have enough other members responded recently? A response is dated from when its ping was
 //! sent, so neither a one-way link nor a packet that waited in a buffer counts as contact.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::gossip::Extras;
@@ -46,7 +46,30 @@ impl Questions {
     }
 }
 
+/// The view before a rejoin, for as long as it applies.
+///
+/// After a rejoin, a member may know few others, such as only those that rejoined too. They must
+/// not pass for the whole cluster.
+#[derive(Debug, Default)]
+pub(super) struct FormerView {
+    /// The number of its members, or 0 once it no longer applies.
+    pub(super) size: usize,
+    /// The boots of the other members.
+    pub(super) boots: BTreeSet<NodeId>,
+}
+
 impl Machine {
+    /// Discards the former view once the current one can be trusted. `agreeing` is a member that has
+    /// just reported the same view. If its boot has outlasted the rejoin, that view is complete.
+    pub(super) fn review_former_view(&mut self, agreeing: Option<RowIndex>) {
+        let agreeing = agreeing.and_then(|slot| self.table.get(slot));
+        let is_complete =
+            agreeing.is_some_and(|member| self.former_view.boots.contains(&member.id));
+        if is_complete || self.live_count() * 2 > self.former_view.size {
+            self.former_view = FormerView::default();
+        }
+    }
+
     /// Returns whether this member has recently reached a majority of the members that are not
     /// down, counting itself.
     ///
@@ -54,7 +77,8 @@ impl Machine {
     /// known within that period. A member that has gone down since its response counts as part of
     /// the cluster for that time. Four are always enough. In a cluster of two, where neither member
     /// has a majority, the result is always `true`. After a rejoin, the size of the previous view
-    /// also applies, until more than half that many members are known again.
+    /// also applies, until more than half that many members are known again, or a member that has
+    /// kept its boot since then has the same view as this one.
     ///
     /// This method sends pings when the responses are about to become too old. Call it several
     /// times in each period of `within`.
@@ -66,14 +90,9 @@ impl Machine {
 
         let live = self.table.group(Group::Live).to_vec();
 
-        // After a rejoin, this member may know few others, such as only those that rejoined too.
-        // `electorate` is the size of its view before the rejoin, and 0 once that no longer
-        // applies. The table does not include this member, which is why 1 is added.
-        if (live.len() + 1) * 2 > self.electorate {
-            self.electorate = 0;
-        }
+        // The table does not include this member, which is why 1 is added.
         let cluster_size = 1 + live.len() + self.table.group(Group::Unreachable).len();
-        let cluster_size = cluster_size.max(self.electorate);
+        let cluster_size = cluster_size.max(self.former_view.size);
         if cluster_size <= 2 {
             return true;
         }
@@ -157,7 +176,7 @@ impl Machine {
             .collect();
 
         let cluster_size = 1 + live.len() + self.table.group(Group::Unreachable).len();
-        let needed = (cluster_size.max(self.electorate) / 2).min(ENOUGH);
+        let needed = (cluster_size.max(self.former_view.size) / 2).min(ENOUGH);
         let missing = needed.saturating_sub(live.len() - silent.len());
         let witness = witness.map(|id| self.table.find_boot(id));
         let lacks_witness =

@@ -71,6 +71,7 @@ impl Machine {
                 return; // The update has ended this boot.
             }
         }
+        self.review_former_view(None);
         for notice in &packet.notices {
             self.hear(notice);
         }

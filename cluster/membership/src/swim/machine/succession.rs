@@ -7,7 +7,7 @@
 //!
 //! - If the greater boot is unreachable or down, the process continues under a boot above it.
 //! - If the greater boot is reachable and the process was already a member, the process is
-//!   replaced.
+//!   replaced, even if the partition policy has declared it down before.
 //! - If the greater boot is reachable at a new process's own address, that process continues under
 //!   a boot above it, because two processes cannot listen on one address.
 //! - If the greater boot is reachable elsewhere, a new process stays out until that boot is gone.
@@ -19,6 +19,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::quorum_contact::FormerView;
 use super::{Life, Machine};
 use crate::swim::claim::{DownReason, Update};
 use crate::swim::event::Event;
@@ -97,6 +98,17 @@ impl Machine {
         if let Life::Downed(downed) = &mut self.life {
             downed.boot_seen = downed.boot_seen.max(successor.boot);
             downed.other_lived_at = lives.then_some(now);
+
+            // A member that the policy has declared down would rejoin as soon as its successor is
+            // unreachable, and would replace it.
+            if lives && self.was_member && downed.reason == DownReason::Policy {
+                downed.reason = DownReason::Replaced;
+                downed.decider = successor.name.clone();
+                self.events.push_back(Event::SelfDown {
+                    reason: DownReason::Replaced,
+                    decider: successor.name.clone(),
+                });
+            }
         }
     }
 
@@ -104,14 +116,19 @@ impl Machine {
     /// starting with `through`.
     ///
     /// `electorate` is the size of the last view. [`is_in_touch`](Self::is_in_touch) requires a
-    /// majority of that size until more than half that many members are known again.
+    /// majority of that size until the new view can be trusted.
     pub(super) fn begin_boot(
         &mut self,
         boot: BootUid,
         electorate: usize,
         through: Option<SocketAddr>,
     ) {
-        self.electorate = electorate;
+        let members = self.table.iter().map(|(_, member)| member);
+        let members = members.filter(|member| !member.state().is_down());
+        self.former_view = FormerView {
+            size: electorate,
+            boots: members.map(|member| member.id.clone()).collect(),
+        };
 
         // The addresses are read from the table, so they are saved before it is discarded.
         self.keep_addresses();

@@ -85,6 +85,7 @@ impl Machine {
         // recorded even if no exchange is due.
         if agrees && let Some(member) = self.table.get_mut(slot) {
             member.agreed_at = Some(now.into());
+            self.review_former_view(Some(slot));
         }
 
         if now < self.sync.next_at {
