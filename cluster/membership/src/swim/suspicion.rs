@@ -49,7 +49,7 @@ impl Suspicion {
             self.accusers.push(accuser.clone());
             // A late confirmation may move the deadline into the past. Clamp it to now, so that the
             // timer does not appear to fire late.
-            self.ends_at = self.end_by_formula().max(now);
+            self.ends_at = self.end_by_formula().min(self.ends_at).max(now);
         }
         news
     }
@@ -124,6 +124,15 @@ mod tests {
         let mut suspicion = Suspicion::new(Duration::ZERO, (second * 10, second * 60), 3, who(0));
         assert!(suspicion.confirm(second * 50, &who(1)));
         assert_eq!(suspicion.ends_at(), second * 50);
+    }
+
+    #[test]
+    fn confirmation_does_not_extend_a_hastened_suspicion() {
+        let second = Duration::from_secs(1);
+        let mut suspicion = Suspicion::new(Duration::ZERO, (second * 10, second * 60), 3, who(0));
+        suspicion.hasten(second);
+        assert!(suspicion.confirm(second * 2, &who(1)));
+        assert_eq!(suspicion.ends_at(), second * 10);
     }
 
     #[test]
