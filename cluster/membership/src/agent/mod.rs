@@ -207,12 +207,7 @@ impl Agent {
                 commands.downgrade(),
             ));
         }
-        let streams = Streams::start(
-            incoming,
-            &config.cluster,
-            machine.config().packet_bytes_max,
-            commands.downgrade(),
-        );
+        let streams = Streams::start(incoming, &config.cluster, commands.downgrade());
 
         // The task and the handles each get a guard that closes the sockets. Dropping the last
         // handle thus frees the port at once, before the task is polled again.

@@ -26,7 +26,7 @@ use super::socket::Closable;
 use crate::datagram::{
     Keyring, NONCE_BYTES, OPENING_BYTES, SEAL_BYTES, SecureStream, opening, read_opening,
 };
-use crate::swim::{StreamCall, canonical};
+use crate::swim::{PACKET_BYTES_MAX, StreamCall, canonical};
 
 /// The maximum number of concurrent outgoing streams.
 const CALLS_MAX: usize = 16;
@@ -78,7 +78,6 @@ impl Source {
 #[derive(Clone, Debug)]
 struct Terms {
     cluster: Arc<str>,
-    packet_bytes_max: usize,
     /// Weak, so that a stream does not keep the agent alive.
     commands: mpsc::WeakSender<Command>,
     refused: Arc<AtomicU64>,
@@ -99,12 +98,10 @@ impl Streams {
     pub(super) fn start(
         incoming: Incoming,
         cluster: &str,
-        packet_bytes_max: usize,
         commands: mpsc::WeakSender<Command>,
     ) -> Self {
         let terms = Terms {
             cluster: cluster.into(),
-            packet_bytes_max,
             commands,
             refused: Arc::default(),
         };
@@ -196,7 +193,7 @@ async fn place(call: StreamCall, keyring: Option<Keyring>, terms: &Terms) -> io:
     let mut to_say = vec![call.packet];
     for _ in 0..TURNS_MAX {
         say(&mut stream, &mut line, &to_say).await?;
-        let heard = hear(&mut stream, &mut line, terms).await?;
+        let heard = hear(&mut stream, &mut line).await?;
         to_say = consult(terms, call.to, heard).await?;
         if to_say.is_empty() {
             break;
@@ -217,7 +214,7 @@ async fn answer(mut stream: TcpStream, terms: &Terms) -> io::Result<()> {
     stream.write_all(&mine).await?;
     let mut line = SecureStream::new(keyring, &terms.cluster, &theirs, &mine, false);
     for _ in 0..TURNS_MAX {
-        let heard = match hear(&mut stream, &mut line, terms).await {
+        let heard = match hear(&mut stream, &mut line).await {
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => break,
             heard => heard?,
         };
@@ -247,15 +244,11 @@ async fn say(
     stream.write_all(&bytes).await
 }
 
-async fn hear(
-    stream: &mut TcpStream,
-    line: &mut SecureStream,
-    terms: &Terms,
-) -> io::Result<Vec<Vec<u8>>> {
+async fn hear(stream: &mut TcpStream, line: &mut SecureStream) -> io::Result<Vec<Vec<u8>>> {
     let mut packets = Vec::new();
     while packets.len() <= PACKETS_MAX {
         let length = usize::from(stream.read_u16_le().await?);
-        if length > terms.packet_bytes_max + SEAL_BYTES {
+        if length > PACKET_BYTES_MAX + SEAL_BYTES {
             return Err(io::Error::other("the packet exceeds the size limit"));
         }
         let mut sealed = vec![0; length];

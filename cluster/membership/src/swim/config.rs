@@ -14,6 +14,9 @@ use super::wire::{VERSION_MAX, VERSION_MIN, Versions};
 /// [`OVERHEAD_BYTES_MAX`](crate::datagram::OVERHEAD_BYTES_MAX) more.
 pub const PACKET_BYTES_MIN: usize = 1100;
 
+/// The largest allowed [`Config::packet_bytes_max`], and so the largest packet of any member.
+pub(crate) const PACKET_BYTES_MAX: usize = 65_000;
+
 /// The lowest [`Config::pause_threshold`]. Tokio's timers are routinely a few milliseconds late. If
 /// that counted as a pause, the protocol's clock would never advance.
 const PAUSE_THRESHOLD_MIN: Duration = Duration::from_millis(10);
@@ -199,7 +202,7 @@ impl Config {
         }
 
         // The upper limit keeps a packet within the 65,507 bytes of a UDP payload.
-        if !(PACKET_BYTES_MIN..=65_000).contains(&self.packet_bytes_max) {
+        if !(PACKET_BYTES_MIN..=PACKET_BYTES_MAX).contains(&self.packet_bytes_max) {
             return Err(ConfigError::PacketSize {
                 bytes: self.packet_bytes_max,
             });

@@ -91,6 +91,7 @@ pub use address::{canonical, for_ipv6_socket};
 #[doc(hidden)]
 pub use candidacy::Candidacy;
 pub use claim::{Claim, DownReason, INCARNATION_MAX, State, Update};
+pub(crate) use config::PACKET_BYTES_MAX;
 pub use config::{Config, ConfigError, Lifeguard, PACKET_BYTES_MIN};
 pub use event::{Event, MemberInfo, Stats, StreamCall, Transmit};
 pub use identity::{BootUid, Identity, NAME_BYTES_MAX, NameError, NodeId, NodeName};

@@ -14,7 +14,9 @@ use treewarden_membership::agent::{
     Agent, AgentConfig, AgentError, AgentHandle, CallError, DatagramTransport, Events, Preset,
     ResolveFuture, Resolver, Security, Seed,
 };
-use treewarden_membership::datagram::{NONCE_BYTES, OVERHEAD_BYTES_MAX, opening};
+use treewarden_membership::datagram::{
+    Keyring, NONCE_BYTES, OVERHEAD_BYTES_MAX, SecureStream, opening,
+};
 use treewarden_membership::swim::{
     CommandError, DownReason, Event, Metadata, NodeName, PACKET_BYTES_MIN, State,
 };
@@ -579,4 +581,25 @@ async fn agent_starts_with_the_largest_event_buffer() {
     let mut config = config("a", &[]);
     config.events_waiting_max = usize::MAX;
     assert_eq!(start(config).await.state(), State::Alive);
+}
+
+#[tokio::test]
+async fn stream_accepts_a_packet_above_the_local_sending_limit() {
+    let a = start(config("a", &[])).await;
+    let mut stream = TcpStream::connect(a.addr()).await.unwrap();
+    let mine = [1; NONCE_BYTES];
+    stream.write_all(&opening(true, &mine)).await.unwrap();
+    let mut theirs = [0; NONCE_BYTES];
+    stream.read_exact(&mut theirs).await.unwrap();
+
+    // An empty packet ends the turn.
+    let mut line = SecureStream::new(Some(Keyring::new(key(1))), "test", &mine, &theirs, true);
+    for packet in [&[0; 8000][..], &[]] {
+        let sealed = line.seal(packet, [2; 24]);
+        stream.write_u16_le(sealed.len() as u16).await.unwrap();
+        stream.write_all(&sealed).await.unwrap();
+    }
+
+    // Only the state machine finds that the content is invalid.
+    until_counted("the packet", &a, |stats| stats.membership.packets_refused).await;
 }
