@@ -2,6 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+/// A repeated measurement of the baseline waits for a response for this many mean latencies.
+const MEASURING_LATENCIES: u32 = 10;
+/// It waits at least this long.
+const MEASURING_TIMEOUT_MIN: Duration = Duration::from_millis(100);
+
 /// How the limit is adapted.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Algorithm {
@@ -92,6 +97,8 @@ pub(super) struct Baseline {
     measured_at: Option<Instant>,
     /// The limit to return to, while measuring.
     limit_before: Option<f64>,
+    /// The mean latency of the window before a repeated measurement.
+    latency_before: Option<Duration>,
 }
 
 impl Baseline {
@@ -110,11 +117,16 @@ impl Baseline {
 
 impl Algorithm {
     /// Returns how long a measurement may continue without any response.
-    pub(super) fn measuring_timeout(self) -> Duration {
-        match self {
-            Algorithm::Aimd { .. } => Duration::MAX,
-            Algorithm::Gradient { baseline_every, .. } => baseline_every,
-        }
+    ///
+    /// A few hung calls can fill all slots of a measurement, and every other call is then refused.
+    /// Only the first measurement has no latency by which to tell them from slow calls.
+    pub(super) fn measuring_timeout(self, baseline: Baseline) -> Duration {
+        let Algorithm::Gradient { baseline_every, .. } = self else {
+            return Duration::MAX;
+        };
+        let latency = baseline.latency_before.unwrap_or(Duration::MAX);
+        let timeout = latency.saturating_mul(MEASURING_LATENCIES);
+        timeout.max(MEASURING_TIMEOUT_MIN).min(baseline_every)
     }
 
     /// Returns the initial limit and baseline. The gradient algorithm starts with a measurement.
@@ -171,6 +183,7 @@ impl Algorithm {
                 if is_measurement_due && is_baseline_in_doubt {
                     let (limit, measuring) = measuring(limit, lowest, *baseline);
                     *baseline = measuring;
+                    baseline.latency_before = Some(sample.latency_sum / sample.completed.max(1));
                     return limit;
                 }
 
@@ -197,15 +210,15 @@ fn gradient(limit: f64, tolerance: f64, sample: Sample, unqueued_s: Option<f64>)
     // A timeout outlasts its window, so the latency does not show it. Only the share counts: a few
     // long timeouts would dominate the mean latency of a healthy service.
     let ratio = ratio * (1.0 - sample.late_overloaded_share());
-    // Overload that ends calls early must not look like good latency.
-    let ratio = if sample.is_mostly_overloaded() {
-        0.5
+    // Overload that ends calls early must not look like good latency. It also gets no headroom for
+    // growth, which would outweigh the halving of a small limit.
+    let (ratio, headroom) = if sample.is_mostly_overloaded() {
+        (0.5, 0.0)
     } else {
-        ratio
+        (ratio, limit.sqrt())
     };
-    // The ratio is at least 0.5, so one unusual window cannot collapse the limit. The square root
-    // is headroom for growth.
-    let next = limit * ratio.clamp(0.5, 1.0) + limit.sqrt();
+    // The ratio is at least 0.5, so one unusual window cannot collapse the limit.
+    let next = limit * ratio.clamp(0.5, 1.0) + headroom;
     // A limit that refuses calls while nothing queues is too low, so it rises without smoothing.
     let is_unqueued = ratio >= (1.0 + tolerance) / 2.0 && unqueued_s.is_some();
     if sample.has_refused && is_unqueued && sample.uses_half_of(limit) {

@@ -150,6 +150,9 @@ impl Limiter {
     ///
     /// For example, use 0.6 for sheddable calls, 0.9 for ordinary ones and 1 for critical ones. A
     /// call is always admitted if none is in flight.
+    ///
+    /// The limit rises only while calls use half of it, so calls with a share below 0.5 do not raise
+    /// it on their own.
     pub fn try_acquire_within(&self, share: f64, now: Instant) -> Result<InFlight, Saturated> {
         // NaN is cast to 0, which gives a limit of one call.
         let limit = ((f64::from(self.limit()) * share.clamp(0.0, 1.0)) as u32).max(1);
@@ -181,7 +184,8 @@ impl Limiter {
     fn measure_no_longer_than_useful(&self, now: Instant) {
         let mut learning = self.0.learning.locked();
         let since = *learning.unanswered_since.get_or_insert(now);
-        if now.saturating_duration_since(since) < self.0.config.algorithm.measuring_timeout() {
+        let timeout = self.0.config.algorithm.measuring_timeout(learning.baseline);
+        if now.saturating_duration_since(since) < timeout {
             return;
         }
         if let Some(before) = learning.baseline.give_up(now) {

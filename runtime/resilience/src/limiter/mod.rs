@@ -9,9 +9,10 @@
 //! the service slows down, a limit in flight automatically admits fewer calls; a rate limit keeps
 //! admitting them at the same rate.
 //!
-//! **Cancelled calls** release their slots and are not measured. If all calls are cancelled, a
-//! gradient cannot measure its baseline: it gives up after the time between two measurements, and
-//! returns to the limit before.
+//! **Cancelled calls** release their slots and are not measured. If all calls are cancelled, or hung
+//! calls fill the lowest limit, a gradient cannot measure its baseline. It then keeps the old
+//! baseline, and returns to the limit before. The first measurement gives up after the time between
+//! two measurements, and later ones after ten times the mean latency, but at least 100 ms.
 //!
 //! **Criticality.** [`Limiter::try_acquire_within`] lets a class of calls use only a share of the
 //! limit, so that sheddable calls are rejected before critical ones.

@@ -570,3 +570,41 @@ fn gradient_tolerates_rare_timeouts() {
         assert!(shares.refused < 0.01, "{latency:?}: {shares:?}");
     }
 }
+
+/// Fills the limit with calls that succeed after `latency`, and returns their number.
+fn round(limiter: &Limiter, latency: Duration, now: &mut Instant) -> usize {
+    let calls: Vec<_> = std::iter::from_fn(|| limiter.try_acquire(*now).ok()).collect();
+    *now += latency;
+    let admitted = calls.len();
+    calls.into_iter().for_each(|call| call.success(*now));
+    admitted
+}
+
+#[test]
+fn hung_calls_do_not_prolong_a_repeated_measurement() {
+    let limiter = LimiterConfig::default().limits(4, 50).build().unwrap();
+    let mut now = Instant::now();
+    for _ in 0..3100 {
+        round(&limiter, ms(10), &mut now);
+    }
+
+    let _hung = [(); 4].map(|()| limiter.try_acquire(now).unwrap());
+    while limiter.limit() > 4 {
+        round(&limiter, ms(20), &mut now);
+    }
+    let measuring_since = now;
+    while round(&limiter, ms(10), &mut now) == 0 {}
+    let refused_for = now - measuring_since;
+    assert!(refused_for < ms(300), "{refused_for:?}");
+}
+
+#[test]
+fn gradient_falls_to_its_lowest_limit_while_all_calls_are_overloaded() {
+    let config = aimd().algorithm(Algorithm::gradient()).limits(1, 100);
+    let limiter = config.begin(1).build().unwrap();
+    let mut now = Instant::now();
+    assert_eq!(one_call(&limiter, 10, &mut now), 1);
+    for _ in 0..50 {
+        assert_eq!(window(&limiter, "x", &mut now), 1);
+    }
+}
