@@ -165,9 +165,11 @@ impl<'a> Call<'a> {
         let failed = returned.unwrap_or(Class::MaybeHandled.into());
         self.maybe_handled |= failed.class == Class::MaybeHandled;
 
-        // A client that was given the attempt's time can report the timeout itself.
+        // A client that was given the attempt's time can report the timeout itself. It may have
+        // rounded that time down to whole milliseconds.
         let may_be_timeout = failed.class != Class::Permanent && failed.retry_after.is_none();
-        let is_out_of_time = returned.is_none() || (may_be_timeout && now >= admitted.until);
+        let is_late = now + Duration::from_millis(1) > admitted.until;
+        let is_out_of_time = returned.is_none() || (may_be_timeout && is_late);
         let time_given = admitted.attempt.time_left;
         let reason = match (is_out_of_time, time_given < policies.timeout) {
             (false, _) => Reason::Failed,
@@ -219,11 +221,11 @@ impl<'a> Call<'a> {
             count(&self.policies.counters.rejections);
         }
         // The caller needs to know what happened to a request that was sent, more than why it was
-        // not sent again.
+        // not sent again. The delay that its response has named has already passed.
         let last = self.last.unwrap_or(failure);
         self.last = Some(Failure {
             reason: last.reason,
-            retry_after: failure.retry_after.or(last.retry_after),
+            retry_after: failure.retry_after,
         });
         self.give_up()
     }

@@ -483,3 +483,38 @@ fn out_of_range_config_is_rejected_by_field_name() {
     let longest = DependencyConfig::new(secs(3600)).bulkhead(BulkheadConfig::new(1));
     assert!(longest.build().is_ok());
 }
+
+#[tokio::test(start_paused = true)]
+async fn client_timeout_in_whole_milliseconds_does_not_open_the_breaker() {
+    let bank = bank();
+    for _ in 0..10 {
+        let deadline = Instant::now() + Duration::from_micros(50_500);
+        let call = bank.run(
+            Idempotency::No,
+            |class: &Class| (*class).into(),
+            |attempt| async move {
+                sleep(ms(attempt.time_left.as_millis() as u64)).await;
+                Err::<(), _>(Class::MaybeHandled)
+            },
+        );
+        let no_answer = within(Some(deadline), call).await.unwrap_err();
+        assert_eq!(no_answer.reason, Reason::DeadlineOver);
+    }
+    assert_eq!(bank.breaker().state(), State::Closed);
+}
+
+#[tokio::test(start_paused = true)]
+async fn delay_that_a_call_has_waited_out_is_not_reported() {
+    let bank = bank();
+    let call = bank.run(
+        Idempotency::No,
+        |(): &()| Class::NotHandled.after(secs(3)),
+        |_| {
+            bank.breaker().force_open(now());
+            ready(Err::<(), ()>(()))
+        },
+    );
+    let began = Instant::now();
+    assert_eq!(call.await.unwrap_err().retry_after, None);
+    assert!(began.elapsed() >= secs(3));
+}
