@@ -71,6 +71,8 @@ impl Rate {
     /// returns how long to wait for them. Otherwise it takes none.
     ///
     /// Use it only if the call will certainly be made, because a reservation cannot be returned.
+    /// While a reservation is queued, cancelling a waiter takes time in proportion to the number of
+    /// waiters ahead of that reservation.
     #[cfg_attr(
         feature = "tokio",
         doc = "A caller that may be cancelled should use [`acquire`](Rate::acquire), which returns it."

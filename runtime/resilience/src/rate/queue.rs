@@ -7,6 +7,8 @@
 //! Invariants:
 //! - A turn that was served or reserved has a fixed time. It stays in the queue as long as an
 //!   earlier caller can still leave.
+//! - A waiter whose full time has passed has no permits to return. It counts as served, so that a
+//!   future that is no longer polled does not keep the later turns in the queue.
 //! - The first waiter's timer is exact, and the other timers may be too late. After each change,
 //!   the caller must wake the waiters that [`WaitQueue::early`] returns.
 //! - No turn is due later than it was when it entered the queue.
@@ -146,7 +148,7 @@ impl WaitQueue {
         now_ns: u64,
         waker: &mut Option<Waker>,
     ) -> Progress {
-        // A caller that polls is normally in the queue and not yet served.
+        // `early` has served a caller that polls long after its turn.
         let Some(position) = self.position(ticket) else {
             return Progress::Served;
         };
@@ -290,7 +292,7 @@ impl WaitQueue {
     }
 
     /// Returns the wakers of the callers whose timers are now too late. Call this after each
-    /// change.
+    /// change. It also serves the waiters whose full time has passed.
     pub(super) fn early(&mut self, now_ns: u64) -> Vec<Waker> {
         let mut early = Vec::new();
         let known = self.known_ns.len();
@@ -312,6 +314,15 @@ impl WaitQueue {
 
             self.known_ns.push_back(full_ns);
             self.weights_ns -= turn.weight_ns;
+        }
+
+        while self
+            .known_ns
+            .front()
+            .is_some_and(|&full_ns| full_ns < now_ns)
+        {
+            early.extend(self.turns[0].timer.take().and_then(|timer| timer.waker));
+            self.settle();
         }
         early
     }

@@ -609,7 +609,7 @@ fn long_queue_is_served_behind_a_waiter_that_is_not_polled() {
         assert_eq!(queue.poll(ticket, due_ns, &mut None), Progress::Served);
         queue.early(due_ns);
     }
-    assert_eq!(queue.waiting(), 1);
+    assert_eq!(queue.waiting(), 0);
 }
 
 /// This takes minutes if each poll searches the waiters that are due.
@@ -629,5 +629,21 @@ fn long_queue_is_served_when_all_waiters_are_due() {
             queue.early(now_ns);
         }
         assert_eq!(queue.waiting(), 0);
+    }
+}
+
+/// Otherwise each cancellation would recompute their times, and served turns would stay behind them.
+#[test]
+fn overdue_waiters_leave_the_queue_and_keep_their_permits() {
+    let rate = RateConfig::new(1, ms(1)).build().unwrap();
+    let epoch = Instant::now();
+    let enter = |_| rate.enter(1, Duration::MAX, epoch).unwrap();
+    let tickets: Vec<_> = (0..=100).filter_map(enter).collect();
+
+    rate.leave(tickets[0], epoch + secs(1));
+    assert_eq!(rate.waiting(), 0);
+    for &ticket in &tickets[1..] {
+        let progress = Caller::new(ticket).poll(&rate, 1_000_000_000);
+        assert_eq!(progress, Progress::Served);
     }
 }
