@@ -150,11 +150,13 @@ impl Degradation {
         (from != to).then(|| self.change(from, to))
     }
 
-    /// Lets pressure move the level again, from where it is.
+    /// Lets pressure move the level again, from where it is. It has no effect unless the level is
+    /// pinned.
     pub fn release(&self) {
         let mut observed = self.0.observed.locked();
-        observed.fixed = false;
-        observed.low_since = None;
+        if std::mem::take(&mut observed.fixed) {
+            observed.low_since = None;
+        }
     }
 
     pub(super) fn features(&self) -> &[FeatureState] {

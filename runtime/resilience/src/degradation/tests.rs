@@ -184,3 +184,15 @@ fn out_of_range_config_is_rejected_by_field_name() {
         assert_eq!(config.build().unwrap_err().field, field);
     }
 }
+
+#[test]
+fn release_of_a_level_that_is_not_fixed_keeps_the_hold() {
+    let degradation = config().build().unwrap();
+    let epoch = Instant::now();
+    degradation.fix(2);
+    for at_s in 0..600 {
+        degradation.release();
+        degradation.observe(0.0, epoch + secs(at_s));
+    }
+    assert_eq!(degradation.level(), 0);
+}

@@ -31,7 +31,8 @@ impl IdempotencyConfig {
     }
 
     /// Sets how long a result or an interruption is kept, from 1 ms to 30 days. It should be longer
-    /// than any caller keeps retrying.
+    /// than any caller keeps retrying. For an interruption, it starts at the next
+    /// [`begin`](IdempotencyStore::begin) of any key.
     #[must_use]
     pub fn keep(mut self, keep: Duration) -> Self {
         self.keep = keep;

@@ -10,7 +10,8 @@
 //! - While an operation is in progress, a retry gets that status, and neither waits nor runs.
 //! - An operation that ended without an answer, by a panic or a cancellation, may have had its
 //!   effect. A retry gets [`Begin::Interrupted`], and is not run until the application calls
-//!   [`IdempotencyStore::forget`], or `keep` has passed.
+//!   [`IdempotencyStore::forget`], or `keep` has passed. A dropped operation has no timestamp, so
+//!   its `keep` starts at the next [`IdempotencyStore::begin`] of any key.
 //! - Nothing is forgotten early: a store that is full of answers that have not expired refuses new
 //!   operations.
 //!

@@ -8,8 +8,8 @@
 //! 1. A permanent failure is not retried.
 //! 2. An operation that may have been handled is retried only if its [`Idempotency`] allows it.
 //! 3. No more attempts than `attempts_max`, the first included.
-//! 4. No retry that would begin after the deadline: the caller gets the error immediately.
-//! 5. No wait longer than `wait_max`, if it is set.
+//! 4. No wait longer than `wait_max`, if it is set.
+//! 5. No retry that would begin after the deadline: the caller gets the error immediately.
 //! 6. No retry without a token from the [`budget`](crate::budget), if there is one.
 //!
 //! A retry that is not made after all, because its caller was cancelled, gives its token back.
