@@ -34,6 +34,23 @@ enum Sample {
         #[serde(flatten)]
         price: Option<Price>,
     },
+    Adjacent(Adjacent),
+    OneWay(OneWay),
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "type", content = "content")]
+enum Adjacent {
+    First,
+    Second,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "type", content = "content")]
+enum OneWay {
+    First,
+    #[serde(rename(serialize = "Other"))]
+    Second,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -136,6 +153,20 @@ async fn flattened_value_is_checked_after_one_that_was_empty() {
     assert!(mirror.tell(offer(price.clone())).await.is_err());
     mirror.tell(offer(None)).await.unwrap();
     assert!(mirror.tell(offer(price)).await.is_err());
+}
+
+#[tokio::test]
+async fn variant_of_an_adjacently_tagged_enum_proves_no_other_enum() {
+    let node = start("a", &[]).await;
+    let mirror = mirror::<Echo>(&node);
+    for sample in [
+        Sample::Adjacent(Adjacent::Second),
+        Sample::OneWay(OneWay::First),
+    ] {
+        mirror.tell(sample.into()).await.unwrap();
+    }
+    let undecodable = Sample::OneWay(OneWay::Second);
+    assert!(mirror.tell(undecodable.into()).await.is_err());
 }
 
 #[tokio::test]

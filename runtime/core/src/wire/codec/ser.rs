@@ -90,7 +90,12 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         variant: Name,
     ) -> Result<S::Ok, S::Error> {
         self.note_part(variant);
-        self.depth.guard.note_variant(index);
+        let guard = self.depth.guard;
+        guard.note_variant(index);
+        // Serde writes the tags of all adjacently tagged enums through one helper type.
+        if guard.is_named {
+            guard.look_up(guard.current_type.get().without(name).variant(index));
+        }
         self.inner.serialize_unit_variant(name, index, variant)
     }
 
