@@ -422,3 +422,48 @@ async fn long_wait_without_a_cycle_is_logged_and_continues() {
         "{lines:#?}"
     );
 }
+
+#[tokio::test]
+async fn deadlock_ends_although_its_first_senders_are_plain_threads() {
+    struct Peer;
+
+    type Job = Option<(ActorRef<Message>, tokio::sync::watch::Receiver<bool>)>;
+    struct Message(Job);
+
+    impl Actor for Peer {
+        type Msg = Message;
+        type Error = Failure;
+
+        async fn handle(&mut self, message: Message, _: &mut Context<Self>) -> Result<(), Failure> {
+            if let Message(Some((other, mut is_open))) = message {
+                is_open.wait_for(|is_open| *is_open).await?;
+                other.tell(Message(None)).await?;
+            }
+            Ok(())
+        }
+    }
+
+    let system = System::new("test");
+    // A plain mailbox does not count its waiting senders.
+    let mailbox = || Mailbox::bounded(1).weigh(100, |_: &Message| 1);
+    let options = || SpawnOptions::new().mailbox(mailbox());
+    let peers = [(); 2].map(|()| system.spawn_with(options(), Peer).unwrap());
+    let (open, is_open) = tokio::sync::watch::channel(false);
+    let mut feeders = Vec::new();
+    for (peer, other) in peers.iter().zip(peers.iter().rev()) {
+        let job = Message(Some((other.clone(), is_open.clone())));
+        peer.try_tell(job).unwrap();
+        treewarden_test_support::until("it is handled", || peer.is_handling()).await;
+        peer.try_tell(Message(None)).unwrap();
+
+        let fed = peer.clone();
+        let feed = move || fed.blocking_tell(Message(None), Duration::MAX).is_ok();
+        feeders.push(std::thread::spawn(feed));
+        let is_waiting = || peer.mailbox_load().senders_waiting == 1;
+        treewarden_test_support::until("the thread waits", is_waiting).await;
+    }
+
+    open.send_replace(true);
+    let have_ended = || feeders.iter().all(std::thread::JoinHandle::is_finished);
+    treewarden_test_support::until("the deadlock has ended", have_ended).await;
+}

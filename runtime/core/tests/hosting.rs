@@ -601,3 +601,74 @@ async fn task_of_an_abandoned_handler_does_not_delay_later_exits() {
     actor.stop();
     assert_eq!(life(&soon(lives.recv()).await.unwrap()), "exited 2: normal");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 3)]
+async fn handler_that_may_be_abandoned_does_not_hold_up_whom_it_wakes() {
+    for is_reply in [false, true] {
+        let budget = HandlerBudget::give_up(Duration::from_secs(600));
+        let spec = HostSpec::new("/blocking").budget(budget, Location::caller());
+        let (blocking, _handle) = runner(spec, events().0);
+        let other = system().spawn(Runner);
+        assert!(read(&other, |_| true).await);
+
+        let (_release, released) = std::sync::mpsc::channel::<()>();
+        let woken = tokio::spawn(async move {
+            let (done, is_done) = tokio::sync::oneshot::channel();
+            let asking = blocking.ask(|reply| -> Run {
+                Box::new(move |_| {
+                    if is_reply {
+                        reply.send(());
+                    } else {
+                        let report: Run = Box::new(move |_| _ = done.send(()));
+                        other.try_tell(report).unwrap();
+                    }
+                    let _ = released.recv();
+                })
+            });
+            tokio::select! {
+                _ = asking => {}
+                _ = is_done => {}
+            }
+        });
+        soon(woken).await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn monitor_ends_if_its_function_panics_for_a_merged_event() {
+    struct SlowWatcher(ActorRef<Msg>, Log);
+
+    impl Actor for SlowWatcher {
+        type Msg = ();
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            let calls = self.1.clone();
+            cx.monitor(&self.0, move |_| {
+                calls.push("call");
+                assert!(calls.lines().len() != 2, "on purpose");
+            });
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            Ok(())
+        }
+
+        async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
+            Ok(())
+        }
+    }
+
+    let mut watched = Hosted::puppet();
+    let calls = Log::default();
+    let watcher = SlowWatcher(watched.actor.clone(), calls.clone());
+    watched.system.spawn(watcher);
+
+    // The second exit comes while the event of the first is queued.
+    for pause_ms in [10, 2000, 10] {
+        watched.start().await;
+        watched.handle.kill();
+        watched.next().await;
+        watched.handle.mark(AddressState::Restarting);
+        tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+    }
+    assert_eq!(calls.lines().len(), 2);
+}

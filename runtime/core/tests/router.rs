@@ -909,5 +909,85 @@ async fn message_that_a_worker_sheds_is_counted_once() {
     pool.router.try_tell(Msg::Count).unwrap();
     assert!(pool.router.tell(Msg::Count).await.is_err());
     assert_eq!(pool.router.broadcast(Msg::Count).await.missed, 1);
-    assert_eq!(pool.workers[0].mailbox_load().refused.total(), 2);
+    let mut sink = pool.workers[0].sink(|message| message);
+    let sent = futures_util::SinkExt::send(&mut sink, Msg::Count).await;
+    assert!(sent.is_err());
+
+    let router = &pool.router;
+    let tell = || router.blocking_tell(Msg::Count, SECOND).is_err();
+    assert!(std::thread::scope(|scope| scope
+        .spawn(tell)
+        .join()
+        .unwrap()));
+    assert_eq!(pool.workers[0].mailbox_load().refused.total(), 4);
+}
+
+#[tokio::test(start_paused = true)]
+async fn worker_in_its_cleanup_gets_no_messages() {
+    struct SlowCleanup;
+
+    impl Actor for SlowCleanup {
+        type Msg = Msg;
+        type Error = Failure;
+
+        async fn handle(&mut self, _: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+            Err(Failure::msg("on purpose"))
+        }
+
+        async fn stopped(&mut self, _: &treewarden_runtime::ExitReason, _: &mut Context<Self>) {
+            tokio::time::sleep(9 * SECOND).await;
+        }
+    }
+
+    let pool = Pool::of(1, Router::new(Routing::RoundRobin)).await;
+    let [stopped, failed] = [(); 2].map(|()| pool.system.spawn(SlowCleanup));
+    pool.router.add(stopped.clone());
+    pool.router.add(failed.clone());
+    settle().await;
+    stopped.stop();
+    failed.tell(Msg::Count).await.unwrap();
+    settle().await;
+
+    for _ in 0..6 {
+        pool.router.tell(Msg::Count).await.unwrap();
+    }
+    settle().await;
+    assert_eq!(pool.handled(), [6]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_tell_leaves_a_crashed_worker_only_for_another_one() {
+    for has_substitute in [true, false] {
+        let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+        let crashing = hosted(&pool.system, 9);
+        pool.router.add(crashing.reference.clone());
+        let wait = Msg::Wait(Arc::default());
+        crashing.reference.tell(wait).await.unwrap();
+        settle().await;
+        while crashing.reference.try_tell(Msg::Count).is_ok() {}
+
+        // The other worker is full too, until the crash.
+        let release = Arc::new(Notify::new());
+        if has_substitute {
+            pool.add(Duration::ZERO, Mailbox::bounded(1));
+            let wait = Msg::Wait(release.clone());
+            pool.workers[0].tell(wait).await.unwrap();
+            pool.workers[0].tell(Msg::Count).await.unwrap();
+        }
+
+        let crash = async {
+            tokio::time::sleep(SECOND).await;
+            crashing.host.kill();
+            settle().await;
+            crashing.host.mark(AddressState::Restarting);
+            tokio::time::sleep(SECOND).await;
+            release.notify_one();
+            if !has_substitute {
+                crashing.host.start();
+            }
+        };
+        let telling = tokio::time::timeout(9 * SECOND, pool.router.tell(Msg::Count));
+        let (told, ()) = tokio::join!(telling, crash);
+        assert!(matches!(told, Ok(Ok(()))), "{has_substitute}");
+    }
 }

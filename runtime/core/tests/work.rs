@@ -780,3 +780,73 @@ async fn pull_functions_of_many_workers_may_panic_for_one_item() {
     assert!(workers.iter().all(ActorRef::is_gone));
     assert_eq!(queue.counts().waiting, 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn worker_that_is_stopping_gets_no_item() {
+    let system = system();
+    let queue = WorkQueue::new(1);
+    let log = Log::default();
+    let [stopping, _idle] = ["a", "b"].map(|name| supervised(&system, name, &queue, &log, SECOND));
+    stopping.tell(Msg::Busy(9 * SECOND)).await.unwrap();
+    sleep(SECOND).await;
+    stopping.stop();
+
+    queue.push(Job::Note(1)).await.unwrap();
+    sleep(SECOND).await;
+    assert_eq!(log.take(), ["b Note(1) 1"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn pulled_items_do_not_starve_a_waiting_sender() {
+    struct Busy(Vec<WorkQueue<u32>>, u32);
+
+    enum Message {
+        Work(usize, Work<u32>),
+        Count(treewarden_runtime::Reply<u32>),
+    }
+
+    impl Actor for Busy {
+        type Msg = Message;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            for (index, queue) in self.0.iter().enumerate() {
+                queue.pull(cx, move |work| Message::Work(index, work));
+            }
+            Ok(())
+        }
+
+        async fn handle(&mut self, msg: Message, cx: &mut Context<Self>) -> Result<(), Failure> {
+            match msg {
+                Message::Work(index, work) => {
+                    work.done();
+                    self.1 += 1;
+                    self.0[index].pull(cx, move |work| Message::Work(index, work));
+                }
+                Message::Count(reply) => reply.send(self.1),
+            }
+            Ok(())
+        }
+    }
+
+    const ITEMS: u32 = 5000;
+    let queues = [(); 3].map(|()| WorkQueue::new(ITEMS as usize));
+    for queue in &queues {
+        (0..ITEMS).for_each(|item| queue.try_push(item).unwrap());
+    }
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
+    let busy = system()
+        .spawn_with(options, Busy(queues.into(), 0))
+        .unwrap();
+
+    // Tokio polls a task more often than the test's own future.
+    let asking = tokio::spawn(async move {
+        let mut before = 0;
+        while before < ITEMS {
+            let handled = busy.ask(Message::Count).await.unwrap();
+            assert!(handled - before < 1000, "starved after {before} items");
+            before = handled;
+        }
+    });
+    asking.await.unwrap();
+}

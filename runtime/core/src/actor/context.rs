@@ -30,6 +30,8 @@ pub struct Context<A: Actor> {
     pub(crate) is_request: bool,
     /// Set when the run loop takes the message of a timer, and cleared when it next tries to park.
     pub(crate) has_ticked: bool,
+    /// Set when the run loop takes a message in a reserved slot, and cleared when it next yields.
+    pub(crate) has_taken_reserved: bool,
     /// The label of the message that is being handled.
     pub(crate) in_handler: Option<&'static str>,
 }
@@ -41,6 +43,7 @@ impl<A: Actor> Context<A> {
             message: None,
             is_request: false,
             has_ticked: false,
+            has_taken_reserved: false,
             in_handler: None,
         }
     }
@@ -72,6 +75,7 @@ impl<A: Actor> Context<A> {
             message: self.message.clone(),
             is_request: self.is_request,
             has_ticked: false,
+            has_taken_reserved: false,
             in_handler: None,
         }
     }

@@ -52,6 +52,11 @@ impl<T, M> DirectTell<T, M> {
         let tell = Some(tell);
         Self { tell, cancel }
     }
+
+    /// Withdraws the tell, and returns its message unless that has been queued.
+    pub(crate) fn cancel(mut self) -> Option<M> {
+        self.tell.take().and_then(self.cancel)
+    }
 }
 
 impl<T: Future + Unpin, M> Future for DirectTell<T, M> {

@@ -8,6 +8,7 @@ pub(crate) mod id;
 pub(crate) mod insertion_map;
 #[doc(hidden)]
 pub mod keys;
+pub(crate) mod lifo;
 pub(crate) mod sharded_map;
 pub(crate) mod task_scheduler;
 

@@ -37,6 +37,7 @@ use treewarden_base::local::LocalExt;
 
 use super::sync::atomic::{AtomicU8, Ordering::Acquire, Ordering::Relaxed, Ordering::SeqCst};
 use super::sync::{Mutex, UnsafeCell, dekker, lock};
+use crate::base::lifo;
 
 const NOBODY: u8 = 0;
 const ONE: u8 = 1;
@@ -114,6 +115,9 @@ impl Signal {
             // SAFETY: The load has seen ONE, so the waker is initialized and visible.
             ONE => unsafe { self.first(Waker::wake_by_ref) },
             state => self.wake_later(state),
+        }
+        if lifo::may_block() {
+            lifo::share_woken_task();
         }
     }
 

@@ -5,6 +5,7 @@
 
 use std::{fmt, mem::ManuallyDrop, task::Waker};
 
+use crate::base::lifo;
 use crate::{
     mailbox::answer::{self, Right},
     message::{error::AskError, scope},
@@ -92,6 +93,9 @@ impl<T: Send + 'static> Reply<T> {
             self.refuse(AskError::CrashedWhileHandling);
         } else {
             self.right.answer(Ok(answer));
+        }
+        if lifo::may_block() {
+            lifo::share_woken_task();
         }
     }
 

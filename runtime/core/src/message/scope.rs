@@ -18,6 +18,7 @@ use std::{
 use tracing::span::EnteredSpan;
 use treewarden_base::local::LocalExt;
 
+use crate::base::lifo;
 use crate::{
     actor::{cell::Core, watchdog::WatchEntry},
     failure::panics::contain,
@@ -45,7 +46,6 @@ thread_local! {
     static HOST: Cell<usize> = const { Cell::new(0) };
     /// The task of an actor that is being polled.
     static TASK: Cell<Option<Waiter>> = const { Cell::new(None) };
-    static IS_FENCED: Cell<bool> = const { Cell::new(false) };
     static FENCE: RefCell<Option<Fence>> = const { RefCell::new(None) };
     static INHERITS: Cell<bool> = const { Cell::new(false) };
     static INHERITED: RefCell<Option<Arc<MessageContext>>> = const { RefCell::new(None) };
@@ -248,14 +248,14 @@ pub(crate) fn waiter() -> Option<Waiter> {
 
 /// Sets the fence while a handler that the watchdog may abandon is being polled.
 pub(crate) fn set_fence(fence: Option<Fence>) {
-    IS_FENCED.store(fence.is_some());
+    lifo::set_may_block(fence.is_some());
     FENCE.set(fence);
 }
 
 /// Returns whether the watchdog may abandon the handler on this thread.
 #[inline]
 pub(crate) fn is_fenced() -> bool {
-    IS_FENCED.load()
+    lifo::may_block()
 }
 
 /// Returns whether the handler on this thread was abandoned, so another run loop has its address.

@@ -385,6 +385,11 @@ impl<M: Send + 'static, T, F: FnMut(T) -> M> Sink<T> for ActorSink<M, F> {
     fn start_send(mut self: Pin<&mut Self>, item: T) -> Result<(), TellError<M>> {
         let message = (self.message)(item);
         match self.target.try_tell(message) {
+            // A second offer would count as shed again. The error is returned by the next poll.
+            Err(error @ TellError::Full(_)) if self.target.cell.queue.sheds_load() => {
+                self.telling = Some(Box::pin(std::future::ready(Err(error))));
+                Ok(())
+            }
             Err(TellError::Full(message)) => {
                 let target = self.target.clone();
                 self.telling = Some(Box::pin(async move { target.tell(message).await }));

@@ -57,6 +57,9 @@ pub(crate) const DEFERRED: u32 = 1 << 20;
 /// A flag: the message loop has ended for `RENEW`, and the next incarnation has not started yet.
 pub(crate) const RENEWED: u32 = 1 << 21;
 
+/// A flag: the incarnation has failed, and runs its cleanup.
+pub(super) const FAILED: u32 = 1 << 24;
+
 /// Poll the running code once, so that its [pending waits](crate::actor::deadlock) are registered.
 pub(crate) const PROBE: u32 = 1 << 16;
 
@@ -75,7 +78,7 @@ const ATTENDS: u32 = 1 << 12;
 
 /// The commands that apply to one incarnation and end with it.
 pub(super) const OF_AN_INCARNATION: u32 =
-    STOP | OVERTAKES | SHUTDOWN | DRAIN | OUTLASTS | HELD | KILL | FAIL | RENEW | DEFERRED;
+    STOP | OVERTAKES | SHUTDOWN | DRAIN | OUTLASTS | HELD | KILL | FAIL | FAILED | RENEW | DEFERRED;
 
 impl Core {
     /// Returns the pending requests.
@@ -88,6 +91,12 @@ impl Core {
         let commands = self.commands();
         let renews_now = commands & (RENEW | DEFERRED) == RENEW;
         commands & (STOP | SHUTDOWN | KILL) != 0 || renews_now || self.is_to_fail()
+    }
+
+    /// Returns whether the incarnation will handle no message that is sent now, for another reason
+    /// than its renewal.
+    pub(crate) fn is_ending(&self) -> bool {
+        self.commands() & (STOP | SHUTDOWN | KILL | FAILED) != 0
     }
 
     pub(crate) fn is_renewing(&self) -> bool {

@@ -130,7 +130,10 @@ fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<End
         // The pending waits of this poll register with the deadlock detector.
         scope::begin_probe(match core.take_commands(command::PROBE) {
             0 => scope::Probe::Register,
-            _ => scope::Probe::Chase,
+            _ => {
+                core.system.deadlock_detector().start_checker();
+                scope::Probe::Chase
+            }
         });
     }
 

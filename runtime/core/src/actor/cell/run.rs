@@ -242,6 +242,9 @@ where
         };
 
         let has_finished_work = reason.is_orderly();
+        if !has_finished_work {
+            cell.core.send_command(super::command::FAILED);
+        }
         cell.core.report_stopping();
 
         // An orderly exit waits for the tasks before the cleanup, and then for those that the cleanup

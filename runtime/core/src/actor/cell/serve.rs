@@ -115,8 +115,9 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
             match parked {
                 Parked::No if budget.spend() => {
                     // Free capacity is published to senders in batches. A slow actor would take
-                    // long to complete one, so it publishes before each yield.
-                    if budget.was_slow() {
+                    // long to complete one, so it publishes before each yield. Messages in reserved
+                    // slots could keep a batch from ever being complete.
+                    if std::mem::take(&mut instance.cx.has_taken_reserved) || budget.was_slow() {
                         serving.consumer.publish();
                     }
                     YieldNow::default().await;
@@ -295,6 +296,7 @@ pub(super) fn admit<A: Actor>(
     let reservation = header
         .get()
         .and_then(|context| context.reservation.as_ref());
+    cx.has_taken_reserved |= reservation.is_some();
     cx.has_ticked |= reservation.is_some_and(|reservation| reservation.0.is_of_timer());
     // Release any reserved slot for the next message. Most messages with a reservation have no
     // other metadata.

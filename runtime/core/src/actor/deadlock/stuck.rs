@@ -1,7 +1,8 @@
 //! Watches the lists of senders that wait for capacity, and notices those that do not advance.
 //!
 //! 1. The first sender in a wait list registers the list to be [watched](DeadlockDetector::watch).
-//! 2. A task checks all watched lists once per second. An empty list is no longer watched.
+//! 2. A task checks all watched lists once per second. An empty list is no longer watched. Each
+//!    runtime with a waiting sender gets such a task, because the others may not be driven.
 //! 3. If the first sender is unchanged, the list is stuck. Its actor is probed, and its senders are
 //!    woken, so that their waits register. A probe would miss a tell that has a waker of its own,
 //!    as in a `FuturesUnordered`. Each sender is woken once, and again after each warning.
@@ -12,7 +13,10 @@ use std::{
     time::Duration,
 };
 
-use tokio::{runtime::Handle, time::Instant};
+use tokio::{
+    runtime::{Handle, Id},
+    time::Instant,
+};
 use treewarden_base::sync::MutexExt;
 
 use super::{DeadlockDetector, Target};
@@ -31,7 +35,8 @@ const FIRST_WARNING: Duration = Duration::from_secs(10);
 #[derive(Default)]
 pub(super) struct WatchedLists {
     lists: VecDeque<WatchedList>,
-    has_task: bool,
+    /// The runtimes that have a checking task.
+    runtimes: Vec<Id>,
 }
 
 struct WatchedList {
@@ -51,40 +56,63 @@ struct Front {
 }
 
 impl DeadlockDetector {
-    /// Starts watching the wait list of `cell`, which is non-empty and unwatched. The checking task
-    /// can start only inside a tokio runtime.
+    /// Starts watching the wait list of `cell`, which is non-empty and unwatched.
     #[cold]
     pub(crate) fn watch<M: Send + 'static>(self: &Arc<Self>, cell: &Arc<Cell<M>>) {
         self.watch_target(Arc::downgrade(cell) as Weak<dyn Target>);
     }
 
     fn watch_target(self: &Arc<Self>, target: Weak<dyn Target>) {
-        let mut watched = self.lists.locked();
-        watched.lists.push_back(WatchedList {
-            target,
+        self.lists.locked().lists.push_back(WatchedList {
+            target: target.clone(),
             front: None,
             woken: None,
             next_warning: FIRST_WARNING,
         });
-        if !watched.has_task
-            && let Ok(runtime) = Handle::try_current()
+
+        if Handle::try_current().is_ok() {
+            self.start_checker();
+        } else if self.lists.locked().runtimes.is_empty()
+            && let Some(target) = target.upgrade()
         {
-            watched.has_task = true;
-            // A runtime that shuts down drops the task at once, and the drop takes the lock.
-            drop(watched);
-            let checker = Checker(Arc::downgrade(self));
-            treewarden_base::task::detach_on(&runtime, checker.run());
+            // A plain thread cannot start a task, so the actor does that when it is probed.
+            target.probe();
         }
     }
 
-    /// Checks all lists, and returns whether any remain.
-    async fn check_lists(&self, now: Instant) -> bool {
+    /// Starts the checking task of the current runtime, unless it runs or no list is watched.
+    #[cold]
+    pub(crate) fn start_checker(self: &Arc<Self>) {
+        let Ok(runtime) = Handle::try_current() else {
+            return;
+        };
+        let mut watched = self.lists.locked();
+        if watched.lists.is_empty() || watched.runtimes.contains(&runtime.id()) {
+            return;
+        }
+        watched.runtimes.push(runtime.id());
+
+        // A runtime that shuts down drops the task at once, and the drop takes the lock.
+        drop(watched);
+        let checker = Checker {
+            detector: Arc::downgrade(self),
+            runtime: runtime.id(),
+        };
+        treewarden_base::task::detach_on(&runtime, checker.run());
+    }
+
+    /// Checks all lists, and returns whether the task of this runtime must continue.
+    async fn check_lists(&self, now: Instant, runtime: Id) -> bool {
         let mut unchecked = self.lists.locked().lists.len();
         while unchecked > 0 {
             // A slice is taken out, so that it is checked without the lock. It returns before the
             // yield, at which this task may be dropped.
             let count = unchecked.min(CHECKED_AT_ONCE);
-            let mut slice: Vec<_> = self.lists.locked().lists.drain(..count).collect();
+            let mut slice: Vec<_> = {
+                // The task of another runtime may have taken some.
+                let lists = &mut self.lists.locked().lists;
+                lists.drain(..count.min(lists.len())).collect()
+            };
             slice.retain_mut(|list| self.check_list(list, now));
             self.lists.locked().lists.extend(slice);
 
@@ -95,11 +123,12 @@ impl DeadlockDetector {
         }
 
         let mut watched = self.lists.locked();
-        if watched.lists.is_empty() {
-            // This also clears `has_task`, so the next watched list starts a new task.
-            *watched = WatchedLists::default();
+        if !watched.lists.is_empty() {
+            return true;
         }
-        watched.has_task
+        watched.lists = VecDeque::new();
+        watched.runtimes.retain(|other| *other != runtime);
+        false
     }
 
     /// Checks one list, and returns whether it still has senders.
@@ -119,6 +148,11 @@ impl DeadlockDetector {
             list.next_warning = FIRST_WARNING;
             return true;
         };
+
+        // The task of another runtime may have made the last check a moment ago.
+        if now - since < CHECK_INTERVAL {
+            return true;
+        }
 
         // The actor may have begun another wait since the last check, so each check probes it.
         target.probe();
@@ -155,19 +189,22 @@ impl DeadlockDetector {
 }
 
 /// The checking task. If its runtime is dropped, the next watched list starts a new task.
-struct Checker(Weak<DeadlockDetector>);
+struct Checker {
+    detector: Weak<DeadlockDetector>,
+    runtime: Id,
+}
 
 impl Checker {
     async fn run(mut self) {
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
-            let Some(detector) = self.0.upgrade() else {
+            let Some(detector) = self.detector.upgrade() else {
                 return;
             };
-            if !detector.check_lists(Instant::now()).await {
+            if !detector.check_lists(Instant::now(), self.runtime).await {
                 // Disarm the drop, because a newly watched list may already have started another
                 // task.
-                self.0 = Weak::new();
+                self.detector = Weak::new();
                 return;
             }
         }
@@ -176,8 +213,9 @@ impl Checker {
 
 impl Drop for Checker {
     fn drop(&mut self) {
-        if let Some(detector) = self.0.upgrade() {
-            detector.lists.locked().has_task = false;
+        if let Some(detector) = self.detector.upgrade() {
+            let mut watched = detector.lists.locked();
+            watched.runtimes.retain(|other| *other != self.runtime);
         }
     }
 }

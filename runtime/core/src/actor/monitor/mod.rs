@@ -217,7 +217,9 @@ impl Reservation for MonitorReservation {
         };
         if let Some(event) = next {
             let guard = ReservationGuard(self.clone());
-            (self.deliver)(event, guard);
+            if !(self.deliver)(event, guard) {
+                MonitorHandle(self).cancel();
+            }
         }
     }
 }

@@ -23,6 +23,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 
 use crate::base::id::ActorId;
+use crate::base::lifo::{has_other_workers, share_woken_task};
 use crate::failure::panics::contain;
 
 /// The maximum number of queues for one runtime.
@@ -180,21 +181,6 @@ impl State {
     fn first(&self) -> Option<Alarm> {
         self.alarms.last_key_value().map(|(alarm, _)| alarm.0)
     }
-}
-
-/// Lets any worker run the task that the caller has just woken or spawned.
-///
-/// Tokio keeps a worker's latest task in its LIFO slot, from which no other worker steals. A handler
-/// that blocks would hold up a driver there, and with it the timers of other actors. An empty task
-/// takes the slot instead.
-fn share_woken_task() {
-    if has_other_workers() {
-        task::detach(async {});
-    }
-}
-
-fn has_other_workers() -> bool {
-    Handle::try_current().is_ok_and(|runtime| runtime.metrics().num_workers() > 1)
 }
 
 /// The task that rings the alarms of a queue. It holds the queue until that is empty.

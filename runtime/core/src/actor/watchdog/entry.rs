@@ -19,7 +19,7 @@ use std::sync::{
 use treewarden_base::sync::MutexExt;
 
 use super::{HandlerBudget, HandlerOverran, OnOverrun, Watchdog};
-use crate::message::scope;
+use crate::{base::lifo, message::scope};
 
 /// See the [module](self).
 pub(crate) struct WatchEntry {
@@ -220,6 +220,8 @@ impl Watch for Watched {
         drop(state);
         if self.lets_go() {
             scope::set_fence(Some((self.entry.clone(), self.generation)));
+            // This run loop may have woken its supervisor or a waiting sender in the same poll.
+            lifo::share_woken_task();
         }
         HandlerControl::Continue
     }

@@ -142,11 +142,10 @@ impl Watchdog {
                 }
             }
 
-            let now = env::now();
             for tracked in &mut all {
                 // An address may end concurrently, so that its user values are dropped here. Their
                 // panic must not stop the watch of the others.
-                if crate::failure::panics::contain(|| self.look(tracked, now)).is_err() {
+                if crate::failure::panics::contain(|| self.look(tracked)).is_err() {
                     tracing::error!("a panic while the watchdog checked an address");
                 }
             }
@@ -154,7 +153,7 @@ impl Watchdog {
     }
 
     /// Checks one address, and responds if its current handler has exceeded its time budget.
-    fn look(&self, tracked: &mut Tracked, now: Instant) {
+    fn look(&self, tracked: &mut Tracked) {
         // There is no view while no handler is running.
         let Some(view) = tracked.entry.look() else {
             tracked.seen = None;
@@ -162,7 +161,8 @@ impl Watchdog {
         };
 
         // A handler is timed from the first check that sees it, so the run loop never reads a
-        // clock.
+        // clock. The time is read for each address, because the reports of earlier ones can be slow.
+        let now = env::now();
         let fresh = Observation {
             view,
             handler_since: now,

@@ -188,10 +188,13 @@ impl<A: Actor> Actor for Observed<A> {
         let measured = self.meters.begin(label);
         let mut wrapped = cx.wrapped();
         let handling = self.actor.handle(message, &mut wrapped);
+
+        // If this span is filtered out, the current one is the sender's.
+        let own_span = span.clone();
         let handled = async {
             let handled = handling.await;
             if handled.is_err() {
-                Span::current().record("otel.status_code", "ERROR");
+                own_span.record("otel.status_code", "ERROR");
             }
             handled
         };

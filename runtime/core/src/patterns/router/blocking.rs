@@ -98,6 +98,9 @@ impl<M: Send + 'static> Router<M> {
             let told = match queue(self, key, &workers, &mut Vec::new(), message) {
                 Tried::Queued => return Ok(()),
                 Tried::Failed(unrouted) => return Err(tell_error(unrouted)),
+                Tried::Full(first_choice, unsent) if workers[first_choice].sheds_load() => {
+                    return Err(BlockingTellError::Rejected(TellError::Full(unsent)));
+                }
                 Tried::Full(first_choice, unsent) => {
                     let left = timeout.saturating_sub(began.elapsed());
                     workers[first_choice].reference.blocking_tell(unsent, left)

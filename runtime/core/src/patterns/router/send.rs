@@ -95,7 +95,13 @@ pub async fn tell<R: Routes>(
                 &targets[first_choice]
             }
         };
-        match first_choice.tell(message).await {
+
+        // A key stays with its owner, which has its earlier messages.
+        let has_substitute = || key.is_none() && targets.iter().any(Target::is_available);
+        match first_choice
+            .tell_while_serving(message, has_substitute)
+            .await
+        {
             Ok(()) => return Ok(()),
             // The target ended while the message waited. Try another one.
             Err(Refusal::Ended(unsent)) => message = unsent,

@@ -78,6 +78,17 @@ pub trait Target: Send + Sync + 'static {
         message: Self::Message,
     ) -> impl Future<Output = Result<(), RefusalOf<Self>>> + Send;
 
+    /// Like `tell`, but returns the message as `Ended` if the target crashes during the wait, and
+    /// another target is available then. The mailbox would stay full for the whole backoff.
+    #[doc(hidden)]
+    fn tell_while_serving(
+        &self,
+        message: Self::Message,
+        _has_substitute: impl Fn() -> bool + Send,
+    ) -> impl Future<Output = Result<(), RefusalOf<Self>>> + Send {
+        self.tell(message)
+    }
+
     /// Asks the target once, without retries.
     fn ask<T, F>(
         &self,

@@ -1,6 +1,11 @@
 //! A local worker of a router: its reference and the router's measurements of it.
 
-use std::{future::Future, sync::Arc};
+use std::{
+    future::{Future, poll_fn},
+    pin::{Pin, pin},
+    sync::Arc,
+    task::Poll,
+};
 
 use super::target::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target};
 use crate::{
@@ -76,7 +81,8 @@ impl<M: Send + 'static> Target for Worker<M> {
             AddressState::Restarting => self.reference.cell.core.last_exit().is_none(),
             AddressState::Stopped | AddressState::Gone => false,
         };
-        serves && !self.reference.cell.queue.is_closed()
+        let cell = &self.reference.cell;
+        serves && !cell.queue.is_closed() && !cell.core.is_ending()
     }
 
     fn is_recycled(&self) -> bool {
@@ -111,6 +117,27 @@ impl<M: Send + 'static> Target for Worker<M> {
     async fn tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         let tell = DirectTell::new(self.reference.tell(message), Tell::cancel);
         tell.await.map_err(refusal)
+    }
+
+    async fn tell_while_serving(
+        &self,
+        message: M,
+        has_substitute: impl Fn() -> bool + Send,
+    ) -> Result<(), RefusalOf<Self>> {
+        let mut exits = self.reference.monitor();
+        let mut tell = DirectTell::new(self.reference.tell(message), Tell::cancel);
+        while self.is_available() || self.is_recycled() || !has_substitute() {
+            let mut exit = pin!(exits.next());
+            let told = poll_fn(|cx| match Pin::new(&mut tell).poll(cx) {
+                Poll::Ready(told) => Poll::Ready(Some(told)),
+                Poll::Pending => exit.as_mut().poll(cx).map(|_| None),
+            });
+            if let Some(told) = told.await {
+                return told.map_err(refusal);
+            }
+        }
+        tell.cancel()
+            .map_or(Ok(()), |unsent| Err(Refusal::Ended(unsent)))
     }
 
     fn ask<T, F>(

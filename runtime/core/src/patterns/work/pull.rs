@@ -128,8 +128,8 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
 
         let make = self.state.locked().make.take();
         let owner = self.owner.upgrade();
-        let (Some(owner), Some(make)) = (owner.filter(|owner| !owner.queue.is_closed()), make)
-        else {
+        let owner = owner.filter(|owner| !owner.queue.is_closed() && !owner.core.is_ending());
+        let (Some(owner), Some(make)) = (owner, make) else {
             return Err(work);
         };
 
