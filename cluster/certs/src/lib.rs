@@ -9,8 +9,8 @@
 //! | `NODE.pem`, `NODE-key.pem` | A node's certificate and private key | That node only |
 //! | `gossip.key` | The key that encrypts gossip, in hexadecimal | Every node |
 //!
-//! The certificates of one directory expire on different days, so a forgotten renewal does not stop
-//! the whole cluster at once.
+//! The certificates of one directory expire on as many different days as possible, so a forgotten
+//! renewal does not stop the whole cluster at once.
 //!
 //! Existing files are never overwritten, so running the command again adds nodes. On Unix, only the
 //! owner can read the private keys and a newly created directory.
@@ -218,10 +218,14 @@ const CLUSTER_DEFAULT: &str = "dev";
 
 /// Creates the files of a [`Plan`] that do not exist yet, and returns their paths.
 ///
+/// A node that has a certificate is skipped, even without its key, which may have been moved to
+/// that node. To replace a lost key, remove the certificate too.
+///
 /// # Errors
 ///
-/// Fails if a name or an existing file is invalid, or if a file cannot be written. The files that
-/// were written before the error are kept.
+/// Fails if a name is invalid, if a file that is needed to issue certificates is invalid, or if a
+/// file cannot be written. It also fails if the directory has node certificates, but not the key of
+/// their CA. The files that were written before the error are kept.
 pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
     let in_dir = |name: &str| plan.dir.join(name);
     let recorded_name = match text::read(&in_dir("cluster")) {
@@ -302,6 +306,7 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
                 }
                 // The key is written first, because a later run requires it once `ca.pem` exists.
                 None => {
+                    check_no_ca_is_lost(&plan.dir, &cluster)?;
                     let authority = Authority::generate(&cluster, days)?;
                     put("ca-key.pem", &authority.issued().key, Access::Owner)?;
                     authority
@@ -349,6 +354,39 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
         )?;
     }
     Ok(written)
+}
+
+/// Returns the path and the DER encoding of each node certificate in `dir`. Unreadable files are
+/// ignored.
+fn node_certificates(dir: &Path) -> impl Iterator<Item = (PathBuf, Vec<u8>)> {
+    let files = fs::read_dir(dir).into_iter().flatten().flatten();
+    files.filter_map(|file| {
+        let name = file.file_name().into_string().ok()?;
+        let is_of_node = name != "ca.pem" && !name.ends_with("-key.pem");
+        let path = (is_of_node && name.ends_with(".pem")).then(|| file.path())?;
+        let bytes = text::read_bytes(&path, text::FILE_BYTES_MAX).ok()?;
+        Some((path, pem::certificates(&bytes).ok()?.first()?.to_vec()))
+    })
+}
+
+/// Fails if `dir` has a node certificate of the cluster, which a new CA would make unusable.
+fn check_no_ca_is_lost(dir: &Path, cluster: &str) -> Result<(), CertsError> {
+    let orphan = node_certificates(dir).find_map(|(path, der)| {
+        let identity = Identity::of_certificate(&der.into()).ok()?;
+        (identity.cluster == cluster).then_some(path)
+    });
+    let Some(orphan) = orphan else {
+        return Ok(());
+    };
+    let said = format!(
+        "it is missing, and a new CA would not accept {}; restore ca.pem and ca-key.pem, or move \
+         the node certificates away",
+        orphan.display()
+    );
+    Err(CertsError::Read {
+        path: dir.join("ca-key.pem"),
+        source: io::Error::new(io::ErrorKind::NotFound, said),
+    })
 }
 
 /// Creates a directory for its owner only. Missing parents get the usual permissions.
@@ -446,6 +484,26 @@ mod tests {
         fs::remove_dir_all(&dir).unwrap();
         assert_eq!(outcomes, [true, true]);
         assert_eq!(kept, key);
+    }
+
+    #[test]
+    fn lost_ca_is_not_replaced_beside_its_certificates() {
+        let dir = std::env::temp_dir().join(format!("treewarden-lost-{}", std::process::id()));
+        let plan = Plan {
+            dir: dir.clone(),
+            cluster: None,
+            nodes: vec!["a".to_owned()],
+            days: 30,
+        };
+        write(&plan).unwrap();
+        fs::remove_file(dir.join("ca.pem")).unwrap();
+        fs::remove_file(dir.join("ca-key.pem")).unwrap();
+
+        let written = write(&plan);
+        let has_new_ca = dir.join("ca-key.pem").exists();
+        fs::remove_dir_all(&dir).unwrap();
+        assert!(written.unwrap_err().to_string().contains("a.pem"));
+        assert!(!has_new_ca);
     }
 
     #[test]

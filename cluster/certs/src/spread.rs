@@ -1,9 +1,11 @@
 //! Staggers the expiry dates of the certificates in one directory.
 
-use std::{fs, path::Path, time::Duration};
+use std::{path::Path, time::Duration};
 
-use treewarden_base::{clock::wall_clock, text};
-use treewarden_remote::transport::{ends, pem};
+use treewarden_base::clock::wall_clock;
+use treewarden_remote::transport::ends;
+
+use super::node_certificates;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
@@ -17,14 +19,7 @@ pub(super) struct Spread {
 impl Spread {
     /// Collects the expiry times of the node certificates in `dir`. Unreadable files are ignored.
     pub(super) fn of(dir: &Path) -> Self {
-        let files = fs::read_dir(dir).into_iter().flatten().flatten();
-        let taken = files.filter_map(|file| {
-            let name = file.file_name().into_string().ok()?;
-            let is_of_node = name != "ca.pem" && !name.ends_with("-key.pem");
-            let path = (is_of_node && name.ends_with(".pem")).then(|| file.path())?;
-            let bytes = text::read_bytes(&path, text::FILE_BYTES_MAX).ok()?;
-            ends::end_of(pem::certificates(&bytes).ok()?.first()?)
-        });
+        let taken = node_certificates(dir).filter_map(|(_, der)| ends::end_of(&der.into()));
         Self {
             taken: taken.collect(),
             now: wall_clock(),
@@ -32,15 +27,17 @@ impl Spread {
     }
 
     /// Returns the validity of the next certificate in days. It is up to a tenth less than `days`,
-    /// to avoid a day on which another certificate expires.
+    /// and ends on the latest of the days on which the fewest certificates expire.
     pub(super) fn next(&mut self, days: u32) -> u32 {
         let end = |days: u32| self.now + days * DAY;
-        let is_free = |days: &u32| {
-            let mut taken = self.taken.iter();
-            taken.all(|taken| taken.abs_diff(end(*days)) >= DAY / 2)
+        let expiring = |days: &u32| {
+            let is_near = |taken: &&Duration| taken.abs_diff(end(*days)) < DAY / 2;
+            self.taken.iter().filter(is_near).count()
         };
-        let free = (days - days / 10..=days).rev().find(is_free);
-        let days = free.unwrap_or(days);
+
+        // One more day than there are certificates includes a free one.
+        let candidates = (days - days / 10..=days).rev().take(self.taken.len() + 1);
+        let days = candidates.min_by_key(expiring).unwrap_or(days);
         self.taken.push(end(days));
         days
     }
@@ -59,5 +56,11 @@ mod tests {
         assert_eq!([0; 3].map(|_| spread.next(365)), [365, 363, 362]);
         assert_eq!([0; 4].map(|_| spread.next(20)), [20, 19, 18, 20]);
         assert_eq!([0; 2].map(|_| spread.next(1)), [1, 1]);
+    }
+
+    #[test]
+    fn more_certificates_than_days_are_spread_evenly() {
+        let mut spread = Spread::default();
+        assert_eq!([0; 6].map(|_| spread.next(20)), [20, 19, 18, 20, 19, 18]);
     }
 }
