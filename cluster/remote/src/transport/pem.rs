@@ -15,6 +15,8 @@ const BEGIN: &str = "-----BEGIN ";
 const DASHES: &str = "-----";
 /// Longer than the labels that tools write, and shorter than any key in base64.
 const LABEL_BYTES_MAX: usize = 60;
+/// The length of a full line of base64 in a block.
+const LINE_BYTES: usize = 64;
 
 /// Returns all certificates in order.
 ///
@@ -150,7 +152,13 @@ impl<'t> Cursor<'t> {
             // Editors replace hyphens by other dashes, so any punctuation may precede the word.
             let words =
                 text.trim_start_matches(|c: char| !c.is_ascii_alphanumeric() && !"/;>".contains(c));
-            if is_marker && words.starts_with("END ") {
+
+            // A block may have lost its line breaks. Its content distinguishes it from prose.
+            let is_content = |word: &str| word.len() >= LINE_BYTES;
+            let is_whole_block = !words.starts_with(['/', ';', '>'])
+                && words.contains("END ")
+                && words.split(|c| !is_base64(c)).any(is_content);
+            if is_marker && (words.starts_with("END ") || is_whole_block) {
                 return Err(match damaged_begin {
                     Some(line) => PemProblem::Dashes { line },
                     None => PemProblem::Unopened { line },
@@ -201,6 +209,10 @@ impl<'t> Cursor<'t> {
     }
 }
 
+fn is_base64(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "+/=".contains(c)
+}
+
 fn is_blank(c: char) -> bool {
     c.is_whitespace() || c == '\u{feff}'
 }
@@ -219,7 +231,6 @@ fn decode(
     if SectionKind::try_from(label.as_bytes()).is_err() {
         return Ok(None);
     }
-    let is_base64 = |c: char| c.is_ascii_alphanumeric() || "+/=".contains(c);
     for (after, text) in body.split('\n').enumerate() {
         if let Some(found) = text.chars().find(|c| !is_base64(*c) && !is_blank(*c)) {
             return Err(PemProblem::Character {

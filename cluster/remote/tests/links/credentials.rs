@@ -260,3 +260,28 @@ fn expiry_is_the_earliest_in_the_chain_excluding_the_root() {
     let ends_at = check(&root.pem, &chain, &node.key).unwrap().ends_at();
     assert_eq!(ends_at.map(|ends| ends.as_secs()), Some(3_786_912_000));
 }
+
+#[test]
+fn renewed_certificate_is_found_beside_the_expired_one() {
+    let authority = Authority::new();
+    let old = authority.issue(|params| params.not_after = date_time_ymd(2020, 1, 1));
+    let new = authority.issue_for(KeyPair::from_pem(&old.key).unwrap(), |_| {});
+    for pair in [[&old, &new], [&new, &old]] {
+        let both = pair.map(|issued| issued.certificate.as_str()).concat();
+        check(&authority.pem, &both, &old.key).unwrap();
+    }
+}
+
+#[test]
+fn damaged_block_without_line_breaks_is_reported() {
+    let authority = Authority::new();
+    let node = authority.issue(|_| {});
+    let load = |bundle: &str| check(bundle, &node.certificate, &node.key);
+
+    let damaged = [&authority.pem, &authority.pem[1..]].concat();
+    let said = complaint(load(&damaged.replace('\n', " ")));
+    assert!(said.contains("five hyphens"), "{said}");
+
+    let prose = "Copy from -----BEGIN CERTIFICATE----- to -----END CERTIFICATE-----\n";
+    load(&[prose, &authority.pem].concat()).unwrap();
+}

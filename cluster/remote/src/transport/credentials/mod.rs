@@ -149,17 +149,16 @@ impl Credentials {
         Self::of_one_key(authority, chain, vec![key])
     }
 
-    /// Creates credentials from the first of `keys` that belongs to a certificate in `chain`. That
-    /// certificate is the node's, and the others are intermediates.
+    /// Creates credentials from the first of `keys` that belongs to a certificate in `chain`. Its
+    /// first valid certificate is the node's, and the others are intermediates.
     fn of_one_key(
         authority: Vec<CertificateDer<'static>>,
         mut chain: Vec<CertificateDer<'static>>,
         keys: Vec<PrivateKeyDer<'static>>,
     ) -> Result<Self, CredentialsError> {
         let provider = Arc::new(ring::default_provider());
-        let key = own_first(&provider, &mut chain, keys)?;
-        let (own, intermediates) = chain.split_first().ok_or(CredentialsError::NoCertificate)?;
-        let identity = Identity::of_certificate(own).map_err(CredentialsError::Identity)?;
+        let OwnKey { key, certificates } = own_first(&provider, &mut chain, keys)?;
+        Identity::of_certificate(&chain[0]).map_err(CredentialsError::Identity)?;
 
         let mut roots = RootCertStore::empty();
         for certificate in authority {
@@ -176,14 +175,23 @@ impl Credentials {
             .build()
             .map_err(|error| CredentialsError::Authority(error.to_string()))?;
         let now = ends::now();
-        server_verifier
-            .verify(own, intermediates, now)
-            .and_then(|()| {
-                client_verifier
-                    .verify_client_cert(own, intermediates, now)
-                    .map(drop)
-            })
-            .map_err(|error| CredentialsError::unacceptable(&error))?;
+        let verify = |chain: &[CertificateDer<'static>]| {
+            let (own, intermediates) = (&chain[0], &chain[1..]);
+            server_verifier.verify(own, intermediates, now)?;
+            client_verifier.verify_client_cert(own, intermediates, now)
+        };
+
+        // A renewed certificate may follow the expired one for the same key.
+        let mut verified = verify(&chain);
+        for next in 1..certificates {
+            if verified.is_err() {
+                chain.swap(0, next);
+                verified = verify(&chain).or(verified);
+            }
+        }
+        verified.map_err(|error| CredentialsError::unacceptable(&error))?;
+        let own = &chain[0];
+        let identity = Identity::of_certificate(own).map_err(CredentialsError::Identity)?;
 
         let expiries = Ends::new(server_verifier.clone(), identity.cluster.clone());
         let starts_at = ends::start_of(own);
@@ -237,12 +245,19 @@ impl Credentials {
     }
 }
 
-/// Moves the certificate that belongs to one of the keys to the front, and returns that key.
+/// The key of a node.
+struct OwnKey {
+    key: PrivateKeyDer<'static>,
+    /// The number of its certificates, which is at least 1.
+    certificates: usize,
+}
+
+/// Moves the certificates that belong to one of the keys to the front, and returns that key.
 fn own_first(
     provider: &CryptoProvider,
     chain: &mut [CertificateDer<'static>],
     keys: Vec<PrivateKeyDer<'static>>,
-) -> Result<PrivateKeyDer<'static>, CredentialsError> {
+) -> Result<OwnKey, CredentialsError> {
     let first = chain.first().ok_or(CredentialsError::NoCertificate)?;
     let mut wrong = None;
     for key in keys {
@@ -257,9 +272,13 @@ fn own_first(
             let pair = CertifiedKey::new(vec![certificate.clone()], signing.clone());
             pair.keys_match().is_ok()
         };
-        if let Some(own) = chain.iter().position(is_own) {
-            chain[..=own].rotate_right(1);
-            return Ok(key);
+        let certificates = chain
+            .iter()
+            .filter(|certificate| is_own(certificate))
+            .count();
+        if certificates > 0 {
+            chain.sort_by_cached_key(|certificate| !is_own(certificate));
+            return Ok(OwnKey { key, certificates });
         }
     }
     // If the certificate names no node, report that instead of the key mismatch.
