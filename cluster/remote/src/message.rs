@@ -3,6 +3,7 @@
 use std::{
     cell::{Cell, RefCell},
     num::NonZeroU64,
+    panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Arc, OnceLock,
         atomic::{AtomicU64, Ordering},
@@ -192,22 +193,31 @@ impl Sink {
             error
         };
         if let Some(sink) = self.sink.take() {
-            sink(Err(error));
+            run_callback(|| sink(Err(error)));
         }
     }
 
     /// Gives the reply back to its message, which is returned to its sender. If there is no such
     /// message any more, the reply is dropped.
     pub(crate) fn disarm(mut self) {
-        self.sink = None;
+        let sink = self.sink.take();
+        run_callback(|| drop(sink));
     }
 }
 
 impl Drop for Sink {
     fn drop(&mut self) {
         if let Some(sink) = self.sink.take() {
-            sink(Err(AskError::Disconnected));
+            run_callback(|| sink(Err(AskError::Disconnected)));
         }
+    }
+}
+
+/// Ends a reply, which can run the callback of a `Reply::from_fn`. Its panic must not stop the
+/// link's task, which also ends the other asks and wakes the waiting senders.
+fn run_callback(end: impl FnOnce()) {
+    if catch_unwind(AssertUnwindSafe(end)).is_err() {
+        tracing::error!("the callback of a reply panicked");
     }
 }
 

@@ -41,6 +41,15 @@ struct State<T: Send + 'static> {
     originals: Vec<Exported>,
 }
 
+impl<T: Send + 'static> Drop for State<T> {
+    fn drop(&mut self) {
+        // A dropped sink would report `Disconnected`, although no link has failed.
+        for original in self.originals.drain(..) {
+            original.sink.fail(AskError::NoReply, None);
+        }
+    }
+}
+
 impl<M: RemoteMessage, T: Send + 'static> Repeatable<M, T> {
     /// Builds and encodes the request.
     ///
