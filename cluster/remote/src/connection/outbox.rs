@@ -186,6 +186,10 @@ impl Outbox {
         std::mem::take(&mut self.messages)
     }
 
+    pub(crate) fn messages(&self) -> u64 {
+        self.messages
+    }
+
     /// Discards all frames, and returns the number of messages among them.
     pub(crate) fn clear(&mut self) -> u64 {
         self.batch = Batch::default();

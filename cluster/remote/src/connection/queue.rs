@@ -132,6 +132,12 @@ impl Queue {
         self.outbox.len()
     }
 
+    /// Returns the number of messages that the other side reads before one that is queued now. It
+    /// omits the large messages that the writer has not finished.
+    pub(crate) fn messages_ahead(&self) -> u64 {
+        self.messages_written + self.messages_in_batch + self.outbox.messages()
+    }
+
     /// Returns the unwritten bytes of large messages and replies.
     pub(crate) fn large_bytes(&self) -> usize {
         self.large.bytes()

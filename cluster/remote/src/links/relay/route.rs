@@ -6,6 +6,8 @@
 //! 1. A link has had no reply since an ask or a dial. Healthy links therefore carry no extra frames.
 //! 2. The node does not reply to an echo request. A late reply cancels the remaining steps.
 //! 3. A new handshake fails on the current route, and succeeds on another.
+//!
+//! The return to the direct route ends links that work, so it first has their tells confirmed.
 
 use std::{future::pending, sync::Arc, time::Duration};
 
@@ -21,7 +23,7 @@ use treewarden_base::{
 use treewarden_membership::swim::NodeId;
 
 use super::tunnel;
-use crate::{lane::Lane, links::Shared};
+use crate::{lane::Lane, links::Shared, outbound::peer::Hold};
 
 /// The time for each step. Together they must be well below the session of a sharding.
 const STEP: Duration = Duration::from_millis(200);
@@ -83,9 +85,13 @@ impl Route {
 async fn maintain(links: Arc<Shared>, node: NodeId, route: watch::Sender<Via>) {
     loop {
         let before = route.borrow().clone();
+        let mut hold = None;
         let found = tokio::select! {
             found = repair(&links, &node, &before) => found,
-            () = until_direct_works(&links, &node), if before.is_some() => Some(None),
+            held = prepare_return(&links, &node), if before.is_some() => {
+                hold = Some(held);
+                Some(None)
+            }
         };
         let Some(via) = found else {
             let mut routes = links.routes.locked();
@@ -104,6 +110,27 @@ async fn maintain(links: Arc<Shared>, node: NodeId, route: watch::Sender<Via>) {
             None => tracing::info!(node = %node.name, "the links to a node are direct again"),
         }
         route.send_replace(via);
+
+        // The waiting tells must not enter a link that is about to end.
+        if let Some(hold) = hold {
+            let _ = timeout(SEARCH, hold.links_ended(Instant::now())).await;
+        }
+    }
+}
+
+/// Waits until the direct route works, and the links through the relay can end without a loss.
+async fn prepare_return(links: &Arc<Shared>, node: &NodeId) -> Hold {
+    loop {
+        until_direct_works(links, node).await;
+
+        // A slow actor must not keep the senders to other actors waiting, so it postpones the
+        // return instead.
+        let peers = Lane::ALL.map(|lane| links.peer(node, lane));
+        if let Some(hold) = Hold::start(peers.into())
+            && timeout(SEARCH, hold.confirmed()).await.is_ok()
+        {
+            return hold;
+        }
     }
 }
 

@@ -14,6 +14,8 @@ pub(super) struct AskInFlight {
     pub(super) sequence: u64,
     /// The position among the link's `TellWith` frames, from 1, if the ask was sent in one.
     pub(super) position: Option<u64>,
+    /// A lower bound of the messages that precede it on the link.
+    pub(super) messages_ahead: u64,
     /// A copy from the channel's key, because a refused channel is removed before its asks end.
     pub(super) is_of_application: bool,
 }

@@ -65,7 +65,7 @@ impl Peer {
         }
     }
 
-    async fn until(&self, mut is_done: impl FnMut(&mut State) -> bool) {
+    pub(super) async fn until(&self, mut is_done: impl FnMut(&mut State) -> bool) {
         let mut interval = CHECK_INTERVAL_MIN;
         while !is_done(&mut self.locked()) {
             sleep(interval).await;

@@ -117,6 +117,18 @@ impl State {
         }
     }
 
+    /// Records the announcement that the other node has shut down, and how much it has read.
+    pub(super) fn note_shutdown(&mut self, messages: u32, tells_with_context: u64) {
+        self.read_at_shutdown = Some(tells_with_context);
+        self.messages_at_shutdown = messages;
+
+        // The count has 31 bits, and cannot exceed the number of queued messages.
+        let queued = self.queue.messages_ahead();
+        let unread = (queued as u32).wrapping_sub(messages) & !HAS_COUNT;
+        let read = queued.checked_sub(unread.into());
+        self.messages_read_at_shutdown = read.filter(|_| messages & HAS_COUNT != 0);
+    }
+
     /// If the other node has shut down or refused the link, returns how many written messages it
     /// has not read.
     pub(super) fn take_unread(&mut self, why: &LinkError) -> u64 {
@@ -151,10 +163,7 @@ impl State {
             .slot_of_number
             .values()
             .filter_map(|slot| self.channels.get(*slot));
-        open.any(|channel| {
-            let has_user_data = channel.key.is_endpoint || channel.key.is_of_application();
-            has_user_data && channel.uncredited_tells() > 0
-        })
+        open.any(|channel| channel.key.has_user_data() && channel.uncredited_tells() > 0)
     }
 
     /// If the other node has shut down, fails the messages that it has not read as never sent.
@@ -164,8 +173,11 @@ impl State {
         };
 
         let has_opened = !matches!(self.phase, Phase::Dialing);
+        let messages_read = self.messages_read_at_shutdown;
         let unread = self.asks.remove_if(|ask| {
-            let is_unread = !has_opened || ask.position.is_some_and(|position| position > read);
+            let is_unread = !has_opened
+                || ask.position.is_some_and(|position| position > read)
+                || messages_read.is_some_and(|read| ask.messages_ahead >= read);
             is_unread && ask.is_of_application
         });
         for ask in unread {

@@ -18,6 +18,7 @@
 
 mod asks;
 mod draining;
+mod holding;
 mod leaving;
 mod locked;
 mod places;
@@ -67,6 +68,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::{BootUid, NodeId};
 
 pub use draining::Awaiting;
+pub(crate) use holding::Hold;
 pub(crate) use target::{Target, TargetKey};
 
 /// The number of the monitor in an [echo request](Peer::echo). Real monitors are numbered from 1.
@@ -282,7 +284,8 @@ impl Peer {
         };
         state.phase = Phase::Dialing;
         state.silence.get_or_insert(0);
-        let pause = self.config.backoff(state.failures);
+        let waited = state.failed_at.map_or(Duration::ZERO, |at| at.elapsed());
+        let pause = self.config.backoff(state.failures).saturating_sub(waited);
         links.spawn_dial(self.clone(), pause);
     }
 
@@ -399,6 +402,7 @@ impl Peer {
             Phase::Open { since } if since.elapsed() >= self.config.backoff_max => 0,
             _ => state.failures.saturating_add(1),
         };
+        state.failed_at = Some(Instant::now());
         state.return_unread(&mut aftermath);
         state.return_unsent_asks(&mut aftermath);
         state.phase = Phase::Idle;
@@ -560,11 +564,7 @@ impl Peer {
                 channel: SHUTDOWN_CHANNEL,
                 messages,
                 bytes: read,
-            } => {
-                let mut state = self.locked();
-                state.read_at_shutdown = Some(read);
-                state.messages_at_shutdown = messages;
-            }
+            } => self.locked().note_shutdown(messages, read),
             Frame::Credit {
                 channel,
                 messages,

@@ -45,6 +45,8 @@ pub(super) struct State {
     pub(super) queue: Queue,
     /// The number of consecutive failed dials or short-lived links.
     pub(super) failures: u32,
+    /// When the last of them failed.
+    pub(super) failed_at: Option<Instant>,
     /// Whether the last link or dial has failed, and no link has opened since.
     pub(super) is_broken: bool,
     /// The size limit of a message, which is unknown until the first link has opened.
@@ -79,6 +81,10 @@ pub(super) struct State {
     pub(super) read_at_shutdown: Option<u64>,
     /// The `messages` of that announcement, until the link has ended.
     pub(super) messages_at_shutdown: u32,
+    /// The number of messages that it has read, if the announcement has included that.
+    pub(super) messages_read_at_shutdown: Option<u64>,
+    /// Whether a [hold](super::holding) is in effect.
+    pub(super) is_holding: bool,
     /// Whether the link may have had tells of the application when the peer ended.
     pub(super) has_ended_with_tells: bool,
 }
@@ -109,6 +115,8 @@ pub(super) struct Channel {
     pub(super) number: Option<u32>,
     /// Whether `Close` was queued and `Closed` has not arrived yet.
     pub(super) is_closing: bool,
+    /// Whether a [hold](super::holding) keeps its senders waiting.
+    pub(super) is_held: bool,
     pub(super) credit: SendCredit,
     /// The number of messages sent since the channel was opened.
     pub(super) sent: u64,
@@ -154,6 +162,7 @@ impl State {
             phase: Phase::Idle,
             queue: Queue::default(),
             failures: 0,
+            failed_at: None,
             is_broken: false,
             message_bytes_max: usize::MAX,
             channels: Places::new(),
@@ -174,6 +183,8 @@ impl State {
             leaves: 0,
             read_at_shutdown: None,
             messages_at_shutdown: 0,
+            messages_read_at_shutdown: None,
+            is_holding: false,
             has_ended_with_tells: false,
         }
     }
@@ -188,6 +199,7 @@ impl State {
             target: Weak::new(),
             number: None,
             is_closing: false,
+            is_held: self.is_holding && key.has_user_data(),
             credit: SendCredit::new(),
             sent: 0,
             asked: 0,
@@ -207,6 +219,10 @@ impl State {
 
     pub(super) fn slot_of_key(&self, key: &TargetKey) -> Option<ChannelId> {
         self.slot_of_key.get(key).copied()
+    }
+
+    pub(super) fn slots(&self) -> Vec<ChannelId> {
+        self.slot_of_key.values().copied().collect()
     }
 
     /// Returns the channels to the actor with this name, which has one for each message type.
@@ -466,6 +482,7 @@ impl State {
 
         // Whether the queue accepts the frame is ignored. It refuses frames only when the link is
         // closing or has ended.
+        let messages_ahead = self.queue.messages_ahead();
         let mut position = None;
         match context {
             context if bytes > FRAGMENT_BYTES => {
@@ -514,6 +531,7 @@ impl State {
                 channel: number,
                 sequence,
                 position,
+                messages_ahead,
                 is_of_application: channel.key.is_of_application(),
             };
             self.asks.insert(ask, in_flight);
@@ -747,7 +765,11 @@ impl State {
             channel.is_waiting_for_room = false;
             channel.is_sending_large = false;
             channel.closes_after_large = false;
-            channel.return_waiting(cause, aftermath);
+
+            // The senders of a held channel wait for the next link.
+            if !(channel.is_held && cause == Unsent::Disconnected) {
+                channel.return_waiting(cause, aftermath);
+            }
         }
 
         self.idle.clear();
@@ -792,7 +814,7 @@ impl Channel {
     }
 
     fn can_take(&self) -> bool {
-        !self.is_closing && !self.is_sending_large && self.credit.is_left()
+        !self.is_closing && !self.is_held && !self.is_sending_large && self.credit.is_left()
     }
 }
 

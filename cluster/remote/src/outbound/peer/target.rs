@@ -29,6 +29,11 @@ impl TargetKey {
     pub(super) fn is_of_application(&self) -> bool {
         !self.is_endpoint && !self.message.starts_with("treewarden/")
     }
+
+    /// Returns whether the channel can carry tells of the application, also through sharding.
+    pub(super) fn has_user_data(&self) -> bool {
+        self.is_endpoint || self.is_of_application()
+    }
 }
 
 /// What all references to one remote actor share.
