@@ -17,7 +17,8 @@ pub struct LinkConfig {
     ///
     /// A message must fit the limits of both nodes, and its sender learns the receiver's limit when
     /// the first link opens. A tell that was accepted before that, and is too large for the link,
-    /// is logged and counted as [`MessagesUnsent`](crate::LinkCount::MessagesUnsent).
+    /// is logged and counted as [`MessagesUnsent`](crate::LinkCount::MessagesUnsent). If such a
+    /// message has at most 128 KiB, it is sent, and the receiver refuses it as a mailbox would.
     pub message_bytes_max: usize,
     /// How much one other node may have in flight to one mailbox of this node. The default is 4096
     /// messages and 1 MiB.
@@ -53,8 +54,12 @@ pub struct LinkConfig {
     /// It must be below the `silence_max` of every other node. Otherwise that node closes idle
     /// links, and monitors report it as unreachable.
     pub ping_interval: Duration,
-    /// A link is closed if nothing is received for this long, or if nothing can be written and no
-    /// reply arrives. It must be above the `ping_interval` of every node. The default is 10 seconds.
+    /// A link is closed if nothing is received for this long. It must be above the `ping_interval`
+    /// of every node. The default is 10 seconds.
+    ///
+    /// While a node reads nothing because its replies exceed `queue_bytes_max`, it closes the link
+    /// if the socket accepts nothing for this long. On Linux, a third of the socket's send buffer
+    /// must drain in that time.
     pub silence_max: Duration,
     /// A link is closed if a frame is still incomplete this long after its first byte. A frame has
     /// at most 129 KiB, because larger messages are fragmented. The default is 30 seconds, which

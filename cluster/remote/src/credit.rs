@@ -40,7 +40,7 @@ const PORTION_MESSAGES_MAX: u32 = 256;
 pub(crate) struct Overrun;
 
 /// The sender's remaining credit.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct SendCredit {
     messages: u32,
     bytes: i64,
@@ -91,7 +91,7 @@ impl SendCredit {
 }
 
 /// The receiver's view of the sender's credit, including grants that are still in transit.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct ReceiveCredit(SendCredit);
 
 impl ReceiveCredit {

@@ -68,13 +68,13 @@ pub(crate) struct Signals {
     pub(crate) work: Notify,
     /// Something was written.
     drained: Notify,
-    /// Whether more than pings has arrived since a write began to wait. Only a dialer sets it.
+    /// Whether anything has arrived since a write began to wait.
     has_received: AtomicBool,
 }
 
 impl Signals {
-    /// Records that the acceptor is writing. It may read nothing until its replies are written, so
-    /// a write that waits is then no sign of a failure.
+    /// Records that the peer is writing, if only pings. A write that waits is then no sign of a
+    /// failure, because a peer that receives nothing closes the link itself.
     pub(crate) fn note_received(&self) {
         self.has_received.store(true, Ordering::Relaxed);
     }
@@ -233,8 +233,8 @@ async fn write(
                 _ => Pin::new(&mut half).poll_write_vectored(cx, next),
             });
 
-            // The timeout starts again with each write, so a slow link stays open while it makes
-            // progress.
+            // A socket accepts more only after a large part of its buffer has drained, which takes
+            // long on a slow link. The timeout therefore also starts again if the peer has written.
             match alarm.before(silent, written).await {
                 Some(Ok(0)) => return io::Error::from(io::ErrorKind::WriteZero).into(),
                 Some(Ok(written)) => IoSlice::advance_slices(&mut rest, written),

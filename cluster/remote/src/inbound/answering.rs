@@ -16,6 +16,7 @@ use super::{
     LinkEnvironment,
     channel::{hold_dropped, is_holding_dropped, verdict_over},
     deliveries::Deliveries,
+    exposed::Exposures,
     receipts::Awaited,
 };
 use treewarden_membership::swim::NodeId;
@@ -41,10 +42,13 @@ pub(crate) struct Answering {
     pub(crate) caller: NodeId,
     pub(super) counters: Arc<LinkCounters>,
     pub(super) deliveries: Arc<Mutex<Deliveries<Awaited>>>,
+    pub(super) exposures: Arc<Exposures>,
     site: Site,
     /// When an undecodable message was last logged.
     warned_at: Mutex<Option<Instant>>,
     window: Window,
+    /// The largest message that this node accepts, in bytes.
+    pub(super) message_bytes_max: usize,
     /// The largest reply that the peer accepts, in bytes.
     answer_bytes_max: usize,
     /// A reply is not sent if the queue would then exceed this many bytes.
@@ -72,9 +76,11 @@ impl Answering {
             caller,
             counters: environment.counters.clone(),
             deliveries: environment.deliveries.clone(),
+            exposures: environment.exposures.clone(),
             site: environment.site,
             warned_at: Mutex::default(),
             window: config.window,
+            message_bytes_max: config.message_bytes_max,
             answer_bytes_max: message_bytes_max,
             queue_bytes_max: config
                 .queue_bytes_max

@@ -1,13 +1,11 @@
 //! Opens and closes the channels of an inbound link, and delivers whole or fragmented messages.
 
-use std::sync::{Arc, Weak};
-
 use tokio::time::Instant;
 
 use super::{
     InboundLink,
-    channel::{Forwarding, Inbound},
-    exposed::{Exposed, Exposures},
+    channel::{Forwarding, Inbound, Start},
+    exposed::Holder,
 };
 use crate::{
     counters::LinkCount,
@@ -21,26 +19,7 @@ use crate::{
 const REFUSED_CHANNELS_MAX: usize = 1 << 20;
 
 /// A channel that was not refused.
-pub(super) struct OpenChannel {
-    /// The name for which the dialer has opened it.
-    target: Box<str>,
-    /// The entry of the registry that the channel delivers to, or `None` for an endpoint.
-    exposure: Option<Weak<dyn Exposed>>,
-    pub(super) inbound: Box<dyn Inbound>,
-}
-
-impl OpenChannel {
-    /// Switches to the actor that has taken over the name, if there is one. A dialer keeps a channel
-    /// open across references, so even a new reference would otherwise reach the previous actor.
-    fn follow_name(&mut self, exposures: &Exposures) {
-        let is_removed = |exposure: &Weak<dyn Exposed>| exposure.strong_count() == 0;
-        if self.exposure.as_ref().is_some_and(is_removed)
-            && let Some(successor) = self.inbound.follow_name(&self.target, exposures)
-        {
-            self.exposure = Some(Arc::downgrade(&successor));
-        }
-    }
-}
+pub(super) type OpenChannel = Box<dyn Inbound>;
 
 /// An owned copy of a frame's context. The time until the last fragment arrives is subtracted from
 /// its deadline.
@@ -148,8 +127,13 @@ impl InboundLink<'_> {
         self.answering.pipe.note_read(messages);
         match self.channels.get_mut(&channel.into()) {
             Some(Some(open)) => {
-                open.follow_name(self.exposures);
-                match deliver(&mut *open.inbound) {
+                if let Some(successor) = open.follow_name() {
+                    *open = successor.channel;
+                    if let Some(forwarding) = successor.forwarding {
+                        self.tasks.spawn(forwarding);
+                    }
+                }
+                match deliver(&mut **open) {
                     Ok(None) => {}
                     Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
                     Err(_overrun) => return Err(LinkError::Rules("it exceeded its credit")),
@@ -184,16 +168,11 @@ impl InboundLink<'_> {
             }
             Err(OpenRefusal::UnknownTarget) => {
                 let found = self.exposures.find_endpoint(target, message, version);
-                found.map(|endpoint| OpenChannel {
-                    target: target.into(),
-                    exposure: None,
-                    inbound: endpoint.open(channel, answering),
-                })
+                found.map(|endpoint| endpoint.open(channel, answering))
             }
-            found => found.map(|actor| OpenChannel {
-                target: target.into(),
-                exposure: Some(Arc::downgrade(&actor)),
-                inbound: actor.open(channel, answering),
+            found => found.map(|actor| {
+                let holder = Holder::new(target.into(), &actor);
+                actor.open(Start::new(channel, Some(holder), answering))
             }),
         };
         if let Err(reason) = opened {

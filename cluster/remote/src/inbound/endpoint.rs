@@ -11,7 +11,7 @@ use treewarden_runtime::MessageContext;
 
 use super::{
     Answering,
-    channel::{Channel, Inbound, Receiver},
+    channel::{Channel, Inbound, Receiver, Start},
 };
 use crate::{frame::OpenRefusal, message::RemoteMessage};
 
@@ -53,7 +53,8 @@ impl Entrance {
         Self(Box::new(|channel, answering| {
             answering.invite_shared_frames();
             let receiver = Receiver::Endpoint(endpoint);
-            Box::new(Channel::<W, M>::new(channel, receiver, answering))
+            let start = Start::new(channel, None, answering);
+            Box::new(Channel::<W, M>::new(start, receiver))
         }))
     }
 

@@ -6,16 +6,15 @@ use std::{
     convert::Infallible,
     fmt,
     marker::PhantomData,
-    sync::{Arc, Mutex},
+    sync::{Arc, Mutex, Weak},
 };
 
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 use treewarden_base::env::HashMap;
 use treewarden_runtime::{ActorRef, Monitor};
 
 use super::{
-    Answering,
-    channel::{Channel, Inbound, Receiver},
+    channel::{Channel, Inbound, Receiver, Start},
     endpoint::{Entrance, Resolver},
 };
 use crate::{
@@ -29,6 +28,8 @@ pub(crate) struct Exposures {
     actors: Mutex<HashMap<Arc<str>, Named>>,
     /// The resolvers by prefix, which is an endpoint's name without its last segment.
     endpoints: Mutex<HashMap<Arc<str>, Resolver>>,
+    /// Notified when a name gets an actor, or its actor takes another message type.
+    pub(super) added: Notify,
 }
 
 /// The actor that is exposed under a name.
@@ -56,10 +57,45 @@ pub(crate) trait Exposed: Send + Sync {
     /// Returns the name and version of the message type.
     fn message(&self) -> (&'static str, u32);
     /// Opens a channel through which another node sends to the actor.
-    fn open(&self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound>;
+    fn open(&self, start: Start) -> Box<dyn Inbound>;
     fn monitor(&self) -> Monitor;
     /// Returns the `ActorRef`.
     fn actor(&self) -> &dyn Any;
+}
+
+/// The entry of the registry that a channel delivers to.
+pub(crate) struct Holder {
+    name: Arc<str>,
+    exposed: Weak<dyn Exposed>,
+    message: &'static str,
+    version: u32,
+}
+
+impl Holder {
+    pub(super) fn new(name: Arc<str>, exposed: &Arc<dyn Exposed>) -> Self {
+        let (message, version) = exposed.message();
+        Self {
+            name,
+            exposed: Arc::downgrade(exposed),
+            message,
+            version,
+        }
+    }
+
+    /// Returns whether the entry has left the registry.
+    #[inline]
+    pub(super) fn is_removed(&self) -> bool {
+        self.exposed.strong_count() == 0
+    }
+
+    /// Returns the actor that has the name now, if it takes the same messages from other nodes.
+    pub(super) fn current(&self, exposures: &Exposures) -> Result<Arc<dyn Exposed>, OpenRefusal> {
+        exposures.find_for(&self.name, self.message, self.version)
+    }
+
+    pub(super) fn passed_to(&self, successor: &Arc<dyn Exposed>) -> Self {
+        Self::new(self.name.clone(), successor)
+    }
 }
 
 /// An actor that takes `M`, for messages that arrive as `W`.
@@ -74,9 +110,9 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
         (W::NAME, W::VERSION)
     }
 
-    fn open(&self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound> {
+    fn open(&self, start: Start) -> Box<dyn Inbound> {
         let receiver = Receiver::Actor(Box::new(self.0.clone()));
-        Box::new(Channel::<W, M>::new(channel, receiver, answering))
+        Box::new(Channel::<W, M>::new(start, receiver))
     }
 
     fn monitor(&self) -> Monitor {
@@ -116,6 +152,8 @@ impl Exposures {
             _in_force: in_force,
         };
         names.insert(name.into(), named);
+        drop(names);
+        self.added.notify_waiters();
         Ok(removal)
     }
 
@@ -132,6 +170,8 @@ impl Exposures {
         };
         named.also.retain(|other| other.message() != also.message());
         named.also.push(also);
+        drop(names);
+        self.added.notify_waiters();
         Ok(())
     }
 

@@ -34,7 +34,7 @@ use crate::{
         handshake::Greeted,
         large::LargeIn,
         numbered::Numbered,
-        pipe::{self, Pipe, StopReceiver},
+        pipe::{self, HasQueue, Pipe, StopReceiver},
         read_timeouts::ReadTimeouts,
     },
     counters::LinkCounters,
@@ -52,7 +52,7 @@ pub(crate) use watch::UNKNOWN_TARGET;
 /// What all links of a node share.
 pub(crate) struct LinkEnvironment<'h> {
     pub(crate) site: wire::Site,
-    pub(crate) exposures: &'h Exposures,
+    pub(crate) exposures: &'h Arc<Exposures>,
     pub(crate) config: &'h LinkConfig,
     pub(crate) counters: &'h Arc<LinkCounters>,
     pub(crate) deliveries: &'h Arc<Mutex<Deliveries<Awaited>>>,
@@ -197,6 +197,7 @@ impl InboundLink<'_> {
             // The loop also repeats when a task ends, which must not reset the timeouts.
             if let Some(bytes) = unrecorded_read.take() {
                 timeouts.record_read(now, has_whole_frame, decoder.has_part());
+                self.answering.pipe.signals().note_received();
                 // After a large read, let the receiving actors run before reading more.
                 if bytes >= TURN_BYTES {
                     yield_now().await;
@@ -287,7 +288,7 @@ impl InboundLink<'_> {
             } => self.open(channel, target, message, version),
             Frame::Close { channel } => match self.close(channel) {
                 Some(Some(open)) => {
-                    open.inbound.close();
+                    open.close();
                     Ok(())
                 }
                 // The channel was refused, so it has no backlog to deliver first.

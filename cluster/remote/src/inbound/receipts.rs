@@ -1,6 +1,9 @@
 //! The receiving side of acknowledged messages: drops duplicates and sends acknowledgements.
 
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{
+    Arc, Mutex, Weak,
+    atomic::{AtomicBool, Ordering},
+};
 
 use tokio::time::Instant;
 use treewarden_runtime::{Receipt, TellError};
@@ -41,6 +44,10 @@ pub(crate) struct Outcome {
     sender: NodeName,
     id: DeliveryId,
     result: Mutex<Result<(), NoAnswer>>,
+    /// The reply number of the attempt that has brought the message.
+    number: u64,
+    /// Whether a nack ends that attempt.
+    is_nacked: AtomicBool,
 }
 
 impl Outcome {
@@ -52,6 +59,14 @@ impl Outcome {
                 *outcome.result.locked() = Ok(());
             }
         })
+    }
+
+    /// Records that a nack ends the attempt, if the message has one. The sender would count a
+    /// further reply as late.
+    pub(crate) fn nacked(outcome: Option<Arc<Self>>) {
+        if let Some(outcome) = outcome {
+            outcome.is_nacked.store(true, Ordering::Relaxed);
+        }
     }
 
     /// Records that the mailbox has rejected the message, so that no handler has seen it.
@@ -69,7 +84,10 @@ impl Drop for Outcome {
         let mut deliveries = self.deliveries.locked();
         let awaited = deliveries.settle(Instant::now(), &self.sender, self.id, result.is_ok());
         drop(deliveries);
-        if let Some(awaited) = awaited {
+
+        // A later attempt is not covered by the nack.
+        let nacked = self.is_nacked.get_mut().then_some(self.number);
+        if let Some(awaited) = awaited.filter(|awaited| Some(awaited.number) != nacked) {
             awaited.tell(result);
         }
     }
@@ -109,6 +127,8 @@ impl Answering {
                     sender: self.caller.name.clone(),
                     id,
                     result: Mutex::new(Err(NoAnswer::NoReply)),
+                    number,
+                    is_nacked: AtomicBool::new(false),
                 }));
             }
             // No reply is sent yet. The outcome of the earlier attempt sends it.

@@ -22,7 +22,7 @@ use crate::{
     },
     counters::{LinkCount, LinkCounters, Refused},
     error::LinkError,
-    frame::{Decoder, FRAME_BYTES_MAX, Frame},
+    frame::{Decoder, FRAME_BYTES_MAX},
     outbound::{peer::Peer, ticket::Unsent},
     transport::Reader,
 };
@@ -182,13 +182,11 @@ async fn receive(
     loop {
         // The frames are handled before the read, because some may have arrived with the handshake.
         let mut has_whole_frame = false;
-        let mut has_data = false;
         while let Some(frame) = decoder.next(FRAME_BYTES_MAX)? {
             has_whole_frame = true;
-            has_data |= !matches!(frame, Frame::Ping);
             peer.handle(frame)?;
         }
-        if has_data || decoder.has_part() {
+        if has_whole_frame || decoder.has_part() {
             peer.signals().note_received();
         }
 

@@ -65,6 +65,10 @@ impl Links {
 
     /// Removes a name, and returns whether it was exposed. Open channels to the actor stay open
     /// until their senders close them, or another actor is exposed under the name.
+    ///
+    /// That actor then also gets the messages that still wait for the earlier actor's mailbox. If
+    /// the two actors have different Rust message types, those messages stay with the earlier actor,
+    /// and later messages of the same node wait until it has taken them or has stopped.
     pub fn withdraw(&self, name: &str) -> bool {
         self.shared.exposures.remove(name)
     }

@@ -336,8 +336,12 @@ async fn later_messages_follow_a_name_although_earlier_ones_wait() {
     soon(slow.tell(Msg::Note(EARLIER))).await.unwrap();
     soon(quick.ask(Msg::Noted)).await.unwrap();
 
+    // The earlier actor keeps the five tells that its handler and its mailbox have taken.
     gate.add_permits(100);
-    assert_eq!(soon(slow.ask(Msg::Noted)).await, Ok(vec![EARLIER]));
+    assert_eq!(
+        soon(slow.ask(Msg::Noted)).await,
+        Ok((5..=EARLIER).collect())
+    );
 }
 
 #[tokio::test]

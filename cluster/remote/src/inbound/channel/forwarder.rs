@@ -12,7 +12,8 @@
 
 use std::{
     collections::VecDeque,
-    pin::Pin,
+    convert::Infallible,
+    pin::{Pin, pin},
     sync::{
         Arc, Mutex,
         atomic::{AtomicBool, Ordering},
@@ -20,10 +21,14 @@ use std::{
 };
 
 use bytes::Bytes;
+use tokio::sync::oneshot;
 use treewarden_base::env::thread::spawn_blocking;
 use treewarden_runtime::{AskError, MessageContext, wire};
 
-use super::mailbox::{Mailbox, Receiver, drop_refused};
+use super::{
+    inlet::Waited,
+    mailbox::{Mailbox, Receiver, Succession, drop_refused},
+};
 use crate::{
     codec::{CodecError, shared_bytes::decoding},
     counters::LinkCount,
@@ -42,16 +47,35 @@ pub(super) struct Forwarder<M> {
     answering: Arc<Answering>,
     /// Whether the forwarder is running. It is written under the lock, and only the reader sets it.
     is_at_work: AtomicBool,
+    /// The forwarder of a later actor of the name shares these, while this one may still run.
+    pub(super) grants: Arc<Mutex<Grants>>,
     state: Mutex<State<M>>,
 }
 
-struct State<M> {
+/// Resolves when a forwarder is gone.
+pub(crate) type Ended = oneshot::Receiver<Infallible>;
+
+pub(super) struct Grants {
     /// Credit to return for the messages that the forwarder has delivered.
     returns: Returns,
     /// Credit that the forwarder has granted and the reader has not yet collected.
     granted: Option<Window>,
+}
+
+impl Grants {
+    pub(super) fn new(returns: Returns) -> Arc<Mutex<Self>> {
+        let granted = None;
+        Arc::new(Mutex::new(Self { returns, granted }))
+    }
+}
+
+struct State<M> {
     backlog: VecDeque<Waiting<M>>,
+    /// The receiver of the message that has left the backlog, and has not reached a mailbox.
+    in_hand: Option<Arc<Mailbox<M>>>,
     closed: bool,
+    /// Dropping it resolves [`Ended`].
+    alive: Option<oneshot::Sender<Infallible>>,
 }
 
 pub(super) struct Waiting<M> {
@@ -78,16 +102,21 @@ type Decode<M> = fn(&[u8]) -> Result<M, CodecError>;
 
 // Methods for the reader.
 impl<M: Send + 'static> Forwarder<M> {
-    pub(super) fn new(number: u32, answering: Arc<Answering>, returns: Returns) -> Arc<Self> {
+    pub(super) fn new(
+        number: u32,
+        answering: Arc<Answering>,
+        grants: Arc<Mutex<Grants>>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             number,
             answering,
             is_at_work: AtomicBool::new(false),
+            grants,
             state: Mutex::new(State {
-                returns,
-                granted: None,
                 backlog: VecDeque::new(),
+                in_hand: None,
                 closed: false,
+                alive: None,
             }),
         })
     }
@@ -112,9 +141,28 @@ impl<M: Send + 'static> Forwarder<M> {
         Some(Box::pin(self.clone().forward()))
     }
 
+    /// Returns a future for the end of a running forwarder. Its channel must be dropped for that.
+    pub(super) fn ended(&self) -> Option<Ended> {
+        self.is_at_work().then(|| {
+            let (alive, ended) = oneshot::channel();
+            self.state.locked().alive = Some(alive);
+            ended
+        })
+    }
+
+    /// Starts a new forwarder, which delivers nothing until the `earlier` one has ended.
+    pub(super) fn start_after(self: &Arc<Self>, earlier: Ended) -> Forwarding {
+        self.is_at_work.store(true, Ordering::Relaxed);
+        let forwarder = self.clone();
+        Box::pin(async move {
+            let Err(_ended) = earlier.await;
+            forwarder.forward().await;
+        })
+    }
+
     /// Returns the credit that was granted since the last call.
     pub(super) fn take_granted(&self) -> Option<Window> {
-        self.state.locked().granted.take()
+        self.grants.locked().granted.take()
     }
 
     /// Marks the channel as closed. `Closed` is sent as soon as the backlog is delivered.
@@ -151,6 +199,7 @@ impl<M: Send + 'static> Forwarder<M> {
             let (next, closed) = {
                 let mut state = self.state.locked();
                 let next = state.backlog.pop_front();
+                state.in_hand = next.as_ref().map(|next| next.mailbox.clone());
                 if next.is_none() {
                     // A reader that sees this store also sees all messages in the mailbox.
                     self.is_at_work.store(false, Ordering::Release);
@@ -166,7 +215,7 @@ impl<M: Send + 'static> Forwarder<M> {
                 return;
             };
 
-            let mailbox = &*waiting.mailbox;
+            let mailbox = &waiting.mailbox;
             let (message, has_reply) = match waiting.message {
                 Message::Decoded { message, has_reply } => (message, has_reply),
                 Message::Encoded(payload, decode) => {
@@ -174,6 +223,7 @@ impl<M: Send + 'static> Forwarder<M> {
                     let (message, has_reply) = match decoded {
                         Ok(decoded) => decoded,
                         Err(error) => {
+                            Outcome::nacked(waiting.outcome);
                             mailbox.undecodable(waiting.sequence, &payload, &error);
                             self.forwarded(waiting.bytes);
                             continue;
@@ -190,14 +240,18 @@ impl<M: Send + 'static> Forwarder<M> {
             // Credit returns only after the mailbox has taken the message, which bounds the
             // backlog.
             match &mailbox.target {
-                Receiver::Actor(actor) => {
-                    let telling = actor.tell(message, waiting.context, has_reply, &self.answering);
-                    if let Err(error) = telling.await {
-                        if let Some(outcome) = waiting.outcome {
-                            outcome.reject(&error);
-                        }
-                        mailbox.not_told(error, waiting.sequence);
-                    }
+                Receiver::Actor(_) => {
+                    let context = waiting.context;
+                    let outcome = waiting.outcome;
+                    Self::tell(
+                        mailbox.clone(),
+                        message,
+                        context,
+                        has_reply,
+                        outcome,
+                        waiting.sequence,
+                    )
+                    .await;
                 }
                 // An endpoint has no waiting `tell`, so the message is offered repeatedly.
                 Receiver::Endpoint(endpoint) => {
@@ -214,6 +268,48 @@ impl<M: Send + 'static> Forwarder<M> {
                 }
             }
             self.forwarded(waiting.bytes);
+        }
+    }
+
+    /// Waits until the actor that has the name has taken or refused a message.
+    async fn tell(
+        mut mailbox: Arc<Mailbox<M>>,
+        mut message: M,
+        mut context: Option<MessageContext>,
+        has_reply: bool,
+        outcome: Option<Arc<Outcome>>,
+        sequence: u64,
+    ) {
+        loop {
+            if let Succession::SameType(successor) = mailbox.succession() {
+                mailbox = successor;
+            }
+            let Receiver::Actor(actor) = &mailbox.target else {
+                unreachable!("only an actor succeeds an actor");
+            };
+
+            // A withdrawn message comes back without its context, and a copy has no receipt.
+            let copy = context.as_ref().map(MessageContext::once_more);
+            let until = pin!(mailbox.succeeded());
+            let telling = actor.tell(message, context, has_reply, &mailbox.answering, until);
+            message = match telling.await {
+                Waited::Withdrawn(message) => message,
+                Waited::Told(Ok(())) => return,
+                Waited::Told(Err(error)) => {
+                    if let Some(outcome) = outcome {
+                        outcome.reject(&error);
+                    }
+                    return mailbox.not_told(error, sequence);
+                }
+                Waited::Panicked => {
+                    Outcome::nacked(outcome);
+                    return mailbox.panicked(sequence);
+                }
+            };
+            context = match &outcome {
+                Some(outcome) => copy.map(|copy| copy.with_receipt(outcome.receipt())),
+                None => copy,
+            };
         }
     }
 
@@ -275,33 +371,40 @@ impl<M: Send + 'static> Forwarder<M> {
 
     /// Returns credit for a message that the forwarder has delivered or rejected.
     fn forwarded(&self, bytes: usize) {
-        let mut state = self.state.locked();
-        let Some(grant) = state.returns.take(1, bytes) else {
+        let mut grants = self.grants.locked();
+        let Some(grant) = grants.returns.take(1, bytes) else {
             return;
         };
         // Record the grant for the reader before the sender can use it.
-        let granted = state.granted.get_or_insert(Window {
+        let granted = grants.granted.get_or_insert(Window {
             messages: 0,
             bytes: 0,
         });
         granted.messages = granted.messages.saturating_add(grant.messages);
         granted.bytes = granted.bytes.saturating_add(grant.bytes);
-        drop(state);
+        drop(grants);
         self.grant(grant);
     }
 }
 
 impl<M> Drop for Forwarder<M> {
     fn drop(&mut self) {
-        let backlog = std::mem::take(&mut self.state.locked().backlog);
+        let mut state = self.state.locked();
+        let backlog = std::mem::take(&mut state.backlog);
+        let in_hand = state.in_hand.take();
+        drop(state);
+
+        // The message in hand was counted when its future was dropped, but has no warning yet.
         self.answering
             .counters()
             .add(LinkCount::MessagesDiscarded, backlog.len() as u64);
-        if let Some(first) = backlog.front()
-            && let Receiver::Actor(actor) = &first.mailbox.target
+        let messages = backlog.len() + usize::from(in_hand.is_some());
+        let first = backlog.front().map(|first| &first.mailbox);
+        if let Some(mailbox) = in_hand.as_ref().or(first)
+            && let Receiver::Actor(actor) = &mailbox.target
         {
             tracing::warn!(
-                path = %actor.path(), node = %self.answering.caller, messages = backlog.len(),
+                path = %actor.path(), node = %self.answering.caller, messages,
                 "messages from another node were discarded: their link ended while the mailbox was full"
             );
         }

@@ -6,6 +6,7 @@
 use std::{
     any::Any,
     collections::VecDeque,
+    future::ready,
     iter::from_fn,
     pin::Pin,
     sync::Arc,
@@ -14,10 +15,21 @@ use std::{
 
 use treewarden_runtime::{ActorRef, AskError, MessageContext, Tell, TellError, plumbing::guest};
 
-use super::mailbox::drop_refused;
+use super::mailbox::{drop_refused, offering};
 use crate::{counters::LinkCount, inbound::Answering};
 
 type Told<M> = Result<(), TellError<M>>;
+
+/// A future that resolves when a waiting message should be withdrawn.
+type Until<'a> = Pin<&'a mut (dyn Future<Output = ()> + Send + 'a)>;
+
+/// The result of a waiting tell.
+pub(crate) enum Waited<M> {
+    Told(Told<M>),
+    Withdrawn(M),
+    /// The mailbox has panicked, and the message is lost.
+    Panicked,
+}
 
 /// The methods of [`ActorRef`] that a channel uses. A message that has a reply is queued as the
 /// request of an ask, and any other as a tell.
@@ -39,14 +51,16 @@ pub(crate) trait Inlet<M>: Send + Sync {
     /// `has_reply` has an entry for each of the messages.
     fn try_tell_all(&self, messages: &mut VecDeque<M>, has_reply: &[bool]) -> Told<M>;
 
-    /// Waits for capacity. A message whose link ends first is counted in `answering`.
+    /// Waits for capacity, at most `until`. A message whose link ends first is counted in
+    /// `answering`.
     fn tell<'a>(
         &'a self,
         message: M,
         context: Option<MessageContext>,
         has_reply: bool,
         answering: &'a Answering,
-    ) -> Pin<Box<dyn Future<Output = Told<M>> + Send + 'a>>;
+        until: Until<'a>,
+    ) -> Pin<Box<dyn Future<Output = Waited<M>> + Send + 'a>>;
 }
 
 impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
@@ -87,9 +101,15 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
         context: Option<MessageContext>,
         has_reply: bool,
         answering: &'a Answering,
-    ) -> Pin<Box<dyn Future<Output = Told<M>> + Send + 'a>> {
+        until: Until<'a>,
+    ) -> Pin<Box<dyn Future<Output = Waited<M>> + Send + 'a>> {
+        let telling = offering(|| guest::pass_on(self, message, context, has_reply));
+        if telling.is_none() {
+            return Box::pin(ready(Waited::Panicked));
+        }
         Box::pin(Telling {
-            telling: Some(guest::pass_on(self, message, context, has_reply)),
+            telling,
+            until,
             answering,
         })
     }
@@ -99,22 +119,31 @@ impl<M: Send + 'static> Inlet<M> for ActorRef<M> {
 /// `Disconnected`, and counts it as discarded.
 struct Telling<'a, M: Send + 'static> {
     telling: Option<Tell<'a, M>>,
+    until: Until<'a>,
     answering: &'a Answering,
 }
 
 impl<M: Send + 'static> Future for Telling<'_, M> {
-    type Output = Result<(), TellError<M>>;
+    type Output = Waited<M>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         let telling = self
             .telling
             .as_mut()
             .expect("a tell is not polled after completion");
-        let polled = Pin::new(telling).poll(cx);
-        if polled.is_ready() {
-            self.telling = None;
-        }
-        polled
+        let waited = match offering(|| Pin::new(telling).poll(cx)) {
+            Some(Poll::Ready(told)) => Waited::Told(told),
+            None => Waited::Panicked,
+            Some(Poll::Pending) => {
+                std::task::ready!(self.until.as_mut().poll(cx));
+
+                // The mailbox may have taken the message just now.
+                let withdrawn = self.telling.take().and_then(Tell::cancel);
+                withdrawn.map_or(Waited::Told(Ok(())), Waited::Withdrawn)
+            }
+        };
+        self.telling = None;
+        Poll::Ready(waited)
     }
 }
 

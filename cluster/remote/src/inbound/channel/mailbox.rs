@@ -15,10 +15,11 @@ use super::inlet::Inlet;
 use crate::{
     codec::CodecError,
     counters::LinkCount,
-    frame::{Frame, Nack},
+    frame::{Frame, Nack, OpenRefusal},
     inbound::{
         Answering,
         endpoint::{Endpoint, Offered},
+        exposed::{Exposed, Holder},
     },
 };
 
@@ -32,10 +33,60 @@ pub(super) struct Mailbox<M> {
     /// The number of the channel.
     pub(super) number: u32,
     pub(super) target: Receiver<M>,
+    /// The name of an actor. An endpoint has none.
+    pub(super) holder: Option<Holder>,
     pub(super) answering: Arc<Answering>,
 }
 
+/// The actor that has taken over the name of a mailbox.
+pub(super) enum Succession<M> {
+    /// The name has the same actor, or none.
+    None,
+    /// Its mailbox has the same Rust type, so it can also take decoded messages.
+    SameType(Arc<Mailbox<M>>),
+    /// It takes the channel's messages, but converts them to another Rust type.
+    OtherType(Arc<dyn Exposed>, Holder),
+    /// It does not take the channel's messages.
+    Incompatible,
+}
+
 impl<M: Send + 'static> Mailbox<M> {
+    pub(super) fn succession(&self) -> Succession<M> {
+        let (Some(holder), Receiver::Actor(actor)) = (&self.holder, &self.target) else {
+            return Succession::None;
+        };
+        if !holder.is_removed() {
+            return Succession::None;
+        }
+
+        let successor = match holder.current(&self.answering.exposures) {
+            Ok(successor) => successor,
+            Err(OpenRefusal::UnknownTarget) => return Succession::None,
+            Err(_) => return Succession::Incompatible,
+        };
+        let holder = holder.passed_to(&successor);
+        match actor.of_successor(successor.actor()) {
+            Some(inlet) => Succession::SameType(Arc::new(Self {
+                number: self.number,
+                target: Receiver::Actor(inlet),
+                holder: Some(holder),
+                answering: self.answering.clone(),
+            })),
+            None => Succession::OtherType(successor, holder),
+        }
+    }
+
+    /// Waits until the name has passed to an actor that can take decoded messages.
+    pub(super) async fn succeeded(&self) {
+        loop {
+            let added = self.answering.exposures.added.notified();
+            if let Succession::SameType(_) = self.succession() {
+                return;
+            }
+            added.await;
+        }
+    }
+
     /// Offers a message to the mailbox without waiting. Returns the message if it has to wait.
     pub(super) fn try_tell(
         &self,
@@ -45,10 +96,18 @@ impl<M: Send + 'static> Mailbox<M> {
         sequence: u64,
     ) -> Option<M> {
         let told = match &self.target {
-            Receiver::Actor(actor) => match actor.try_tell(message, context, has_reply) {
-                Err(TellError::Full(message)) if !actor.is_full_final() => return Some(message),
-                told => told,
-            },
+            Receiver::Actor(actor) => {
+                match offering(|| actor.try_tell(message, context, has_reply)) {
+                    Some(Err(TellError::Full(message))) if !actor.is_full_final() => {
+                        return Some(message);
+                    }
+                    Some(told) => told,
+                    None => {
+                        self.panicked(sequence);
+                        return None;
+                    }
+                }
+            }
             Receiver::Endpoint(endpoint) => match endpoint.offer(message, context) {
                 Offered::Taken => return None,
                 Offered::Congested => {
@@ -78,6 +137,18 @@ impl<M: Send + 'static> Mailbox<M> {
         };
         drop_refused(error.into_message(), verdict);
         self.refused(sequence, nack);
+    }
+
+    /// Nacks a message that was lost because the mailbox panicked while [`offering`] it.
+    #[cold]
+    pub(super) fn panicked(&self, sequence: u64) {
+        if let Receiver::Actor(actor) = &self.target {
+            tracing::error!(
+                path = %actor.path(), node = %self.answering.caller,
+                "a message from another node was rejected: a function of its mailbox panicked"
+            );
+        }
+        self.refused(sequence, Nack::Full);
     }
 
     /// Runs a decoder. The replies that it drops when it fails get the error of the whole message.
@@ -120,6 +191,14 @@ impl<M: Send + 'static> Mailbox<M> {
             reason,
         });
     }
+}
+
+/// Offers a message to a mailbox. Returns `None` if that has panicked, and so dropped the message.
+///
+/// A mailbox runs user code, such as a key function, whose panic must not close the shared link.
+#[inline]
+pub(super) fn offering<R>(offer: impl FnOnce() -> R) -> Option<R> {
+    catch_unwind(AssertUnwindSafe(offer)).ok()
 }
 
 thread_local! {

@@ -8,6 +8,10 @@
 //! forwarder is running. When the link ends, its forwarders stop first, and their backlogs are
 //! discarded and counted. A newer link from the same node therefore starts with empty backlogs.
 //!
+//! A channel belongs to a name. When the name passes to another actor, the messages that have not
+//! entered a mailbox go to that actor, like those that are still in transit. Only a backlog that was
+//! decoded as another Rust type stays with the earlier actor.
+//!
 //! | File | Subject |
 //! |---|---|
 //! | `mod` | The reader's side: charges credit, decodes, and tries the mailbox |
@@ -21,7 +25,12 @@ mod forwarder;
 mod inlet;
 mod mailbox;
 
-use std::{collections::VecDeque, marker::PhantomData, sync::Arc, time::Duration};
+use std::{
+    collections::VecDeque,
+    marker::PhantomData,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use bytes::Bytes;
 use tokio::time::Instant;
@@ -29,19 +38,19 @@ use treewarden_runtime::{MessageContext, TellError, wire};
 
 use super::{
     Answering,
-    exposed::{Exposed, Exposures},
+    exposed::{Exposed, Holder},
     receipts::Outcome,
 };
 use crate::{
     codec::{CodecError, LONG_BYTES, shared_bytes::decoding},
     credit::{Overrun, ReceiveCredit, Returns},
-    frame::{Messages, MessagesIter, WireContext},
+    frame::{Frame, Messages, MessagesIter, Nack, WireContext},
     message::{RemoteMessage, context_from_wire},
 };
 use decoder::decode;
-use forwarder::{Forwarder, Message, Waiting};
+use forwarder::{Ended, Forwarder, Grants, Message, Waiting};
 use inlet::Inlet;
-use mailbox::Mailbox;
+use mailbox::{Mailbox, Succession, offering};
 
 pub(crate) use decoder::{hold_dropped, is_holding_dropped};
 pub(crate) use forwarder::Forwarding;
@@ -50,9 +59,13 @@ pub(crate) use mailbox::{Receiver, verdict_over};
 /// A type-erased channel. Call its methods inside [`wire::receive`], which routes replies to the
 /// link.
 pub(crate) trait Inbound: Send {
-    /// Continues with the actor that is now exposed as `name`, and returns it. Without such an
-    /// actor, the channel keeps its own. Messages in the backlog still go to the earlier actor.
-    fn follow_name(&mut self, name: &str, exposures: &Exposures) -> Option<Arc<dyn Exposed>>;
+    /// Continues with the actor that has taken over the name, if there is one. A dialer keeps a
+    /// channel open across references, so even a new reference would otherwise reach the previous
+    /// actor. If that takes another channel, the caller must replace this one.
+    fn follow_name(&mut self) -> Option<Successor>;
+
+    /// Delivers nothing until `earlier` has resolved. The caller must poll the returned future.
+    fn wait_for(&self, earlier: Ended) -> Forwarding;
 
     /// Delivers a batch of messages. The caller must poll a returned future.
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun>;
@@ -76,12 +89,54 @@ pub(crate) trait Inbound: Send {
     fn close(self: Box<Self>);
 }
 
+/// The channel to an actor of another Rust type, which has taken over a name.
+pub(crate) struct Successor {
+    pub(crate) channel: Box<dyn Inbound>,
+    pub(crate) forwarding: Option<Forwarding>,
+}
+
+/// The state with which a channel starts, or continues that of an earlier actor.
+pub(crate) struct Start {
+    number: u32,
+    holder: Option<Holder>,
+    answering: Arc<Answering>,
+    received: u64,
+    credit: ReceiveCredit,
+    returns: Returns,
+    grants: Arc<Mutex<Grants>>,
+}
+
+impl Start {
+    /// Returns the state of a new channel, and grants its window. An endpoint has no `holder`.
+    pub(super) fn new(number: u32, holder: Option<Holder>, answering: Arc<Answering>) -> Self {
+        let (credit, returns, extra) = ReceiveCredit::new(answering.window());
+        if let Some(extra) = extra {
+            answering.send(&Frame::Credit {
+                channel: number,
+                messages: extra.messages,
+                bytes: extra.bytes,
+            });
+        }
+        Self {
+            number,
+            holder,
+            answering,
+            received: 0,
+            credit,
+            grants: Grants::new(returns.clone()),
+            returns,
+        }
+    }
+}
+
 /// Messages arrive as `W` and go to the mailbox as `M`: the same type, or a later version of it.
 pub(crate) struct Channel<W, M> {
     /// The receiver of the messages that arrive now.
     mailbox: Arc<Mailbox<M>>,
     forwarder: Arc<Forwarder<M>>,
     arrives: PhantomData<fn(W)>,
+    /// Whether the name has passed to an actor that does not take `W`.
+    is_superseded: bool,
     /// The number of messages received.
     received: u64,
     credit: ReceiveCredit,
@@ -149,6 +204,16 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
         Ok(Some(arrived))
     }
 
+    /// Returns the reason for which a message of this size is rejected before it is decoded.
+    fn refusal(&self, bytes: usize) -> Option<Nack> {
+        if self.is_superseded {
+            // The sender opens a new channel, whose refusal names the cause.
+            return Some(Nack::Gone);
+        }
+        // The sender queues its first messages before it knows the limit.
+        (bytes > self.mailbox.answering.message_bytes_max).then_some(Nack::TooHeavy)
+    }
+
     /// Charges messages to the sender's credit. `last` is the size of the last message in bytes,
     /// and `before_last` is the total size of the others.
     fn charge(&mut self, messages: u32, before_last: usize, last: usize) -> Result<(), Overrun> {
@@ -182,37 +247,65 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
             return;
         }
         let of_last = |count: usize| &has_reply[has_reply.len() - count..];
-        while let Err(error) = actor.try_tell_all(decoded, of_last(decoded.len())) {
-            match error {
-                TellError::Full(message) if !actor.is_full_final() => {
+        loop {
+            let told = offering(|| actor.try_tell_all(decoded, of_last(decoded.len())));
+
+            // A message that is rejected has left `decoded`.
+            let sequence = || self.received - decoded.len() as u64 - 1;
+            match told {
+                Some(Ok(())) => return,
+                Some(Err(TellError::Full(message))) if !actor.is_full_final() => {
                     return decoded.push_front(message);
                 }
-                error => {
-                    let sequence = self.received - decoded.len() as u64 - 1;
-                    self.mailbox.not_told(error, sequence);
-                }
+                Some(Err(error)) => self.mailbox.not_told(error, sequence()),
+                None => self.mailbox.panicked(sequence()),
             }
         }
     }
 
-    pub(crate) fn new(number: u32, target: Receiver<M>, answering: Arc<Answering>) -> Self {
-        let (credit, returns, extra) = ReceiveCredit::new(answering.window());
-        let forwarder = Forwarder::new(number, answering.clone(), returns.clone());
-        if let Some(extra) = extra {
-            forwarder.grant(extra);
-        }
+    pub(crate) fn new(start: Start, target: Receiver<M>) -> Self {
         Self {
+            forwarder: Forwarder::new(start.number, start.answering.clone(), start.grants),
             mailbox: Arc::new(Mailbox {
-                number,
+                number: start.number,
                 target,
-                answering,
+                holder: start.holder,
+                answering: start.answering,
             }),
-            forwarder,
             arrives: PhantomData,
-            received: 0,
-            credit,
-            returns,
+            is_superseded: false,
+            received: start.received,
+            credit: start.credit,
+            returns: start.returns,
         }
+    }
+
+    /// Returns a channel to `actor` that continues the numbering and the credit of this one.
+    fn continue_with(&self, actor: &dyn Exposed, holder: Holder) -> Successor {
+        let channel = actor.open(Start {
+            number: self.mailbox.number,
+            holder: Some(holder),
+            answering: self.mailbox.answering.clone(),
+            received: self.received,
+            credit: self.credit.clone(),
+            returns: self.returns.clone(),
+            grants: self.forwarder.grants.clone(),
+        });
+
+        // The backlog is decoded for the earlier actor, so it cannot pass on. It goes first, because
+        // the name may return to that actor, and because `Closed` covers both.
+        let forwarding = self.forwarder.ended().map(|ended| channel.wait_for(ended));
+        Successor {
+            channel,
+            forwarding,
+        }
+    }
+
+    /// Nacks a message without offering it to the mailbox, and returns its credit.
+    fn reject(&mut self, arrived: Arrived, bytes: usize, reason: Nack) {
+        Outcome::nacked(arrived.outcome);
+        self.mailbox.refused(arrived.sequence, reason);
+        self.taken(1, bytes);
     }
 
     /// Returns credit for messages that the reader has delivered or rejected directly.
@@ -225,30 +318,43 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
 }
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
-    fn follow_name(&mut self, name: &str, exposures: &Exposures) -> Option<Arc<dyn Exposed>> {
-        let Receiver::Actor(actor) = &self.mailbox.target else {
-            return None;
-        };
-        let successor = exposures.find_for(name, W::NAME, W::VERSION).ok()?;
-        self.mailbox = Arc::new(Mailbox {
-            number: self.mailbox.number,
-            target: Receiver::Actor(actor.of_successor(successor.actor())?),
-            answering: self.mailbox.answering.clone(),
-        });
-        Some(successor)
+    fn follow_name(&mut self) -> Option<Successor> {
+        match self.mailbox.succession() {
+            Succession::None => {}
+            Succession::Incompatible => self.is_superseded = true,
+            Succession::SameType(mailbox) => {
+                self.mailbox = mailbox;
+                self.is_superseded = false;
+            }
+            Succession::OtherType(actor, holder) => {
+                return Some(self.continue_with(&*actor, holder));
+            }
+        }
+        None
+    }
+
+    fn wait_for(&self, earlier: Ended) -> Forwarding {
+        self.forwarder.start_after(earlier)
     }
 
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun> {
-        // Batching gains nothing for one message, and an endpoint takes messages only one at a
-        // time. The messages of a batch have no context.
-        if messages.count() == 1 || matches!(self.mailbox.target, Receiver::Endpoint(_)) {
+        // Batching gains nothing for one message, an endpoint takes messages only one at a time,
+        // and only `deliver` rejects messages unread. The messages of a batch have no context.
+        let (before_last, last) = messages.bytes();
+        let bytes_max = self.mailbox.answering.message_bytes_max;
+        let has_oversized = before_last + last > bytes_max
+            && messages.iter().any(|payload| payload.len() > bytes_max);
+        if messages.count() == 1
+            || matches!(self.mailbox.target, Receiver::Endpoint(_))
+            || self.is_superseded
+            || has_oversized
+        {
             let mut forwarding = None;
             for payload in messages {
                 forwarding = self.deliver(payload, None)?.or(forwarding);
             }
             return Ok(forwarding);
         }
-        let (before_last, last) = messages.bytes();
         self.charge(messages.count() as u32, before_last, last)?;
 
         // Credit is returned by encoded size. `lengths` advances by one for each message that is
@@ -311,6 +417,11 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         let Some(mut arrived) = self.arrive(bytes, context)? else {
             return Ok(None);
         };
+        if let Some(reason) = self.refusal(bytes) {
+            self.reject(arrived, bytes, reason);
+            return Ok(None);
+        }
+
         let sequence = arrived.sequence;
         let (decoded, has_reply) =
             wire::has_reply(|| self.mailbox.decoding(|| decode::<W, M>(payload)));
@@ -320,6 +431,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         let message = match decoded {
             Ok(message) => message,
             Err(error) => {
+                Outcome::nacked(arrived.outcome);
                 self.mailbox.undecodable(sequence, payload, &error);
                 self.taken(1, bytes);
                 return Ok(None);
@@ -361,7 +473,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
         // A `SharedBytes` can keep this allocation, so it must have no spare capacity.
         let payload = Bytes::from(payload.into_boxed_slice());
         let bytes = payload.len();
-        if bytes < LONG_BYTES {
+        if bytes < LONG_BYTES || self.is_superseded {
             return decoding(payload.clone(), || self.deliver(&payload, context));
         }
         let arrived = self.arrive(bytes, context)?;
