@@ -3,7 +3,10 @@
 use std::{
     io,
     net::SocketAddr,
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -39,8 +42,12 @@ pub(crate) struct Delays {
 pub(crate) struct Network {
     world: World,
     delays: Delays,
-    /// If it is set, nodes can connect only to this node, which can connect to all.
+    /// The size of a connection's send buffer, which accepts more only when it has drained.
+    send_buffer_bytes: usize,
+    /// The node that can always be reached, and can connect to all.
     relay: Option<NodeId>,
+    /// Whether the other nodes can connect to each other.
+    is_direct: Arc<AtomicBool>,
     /// The listeners, by port.
     listeners: Arc<Mutex<Vec<mpsc::UnboundedSender<Connection>>>>,
     carriers: Arc<Mutex<JoinSet<()>>>,
@@ -59,7 +66,9 @@ impl Network {
         Self {
             world: World::default(),
             delays,
+            send_buffer_bytes: CHUNK_BYTES,
             relay: None,
+            is_direct: Arc::new(true.into()),
             listeners: Arc::default(),
             carriers: Arc::default(),
         }
@@ -67,7 +76,18 @@ impl Network {
 
     pub(crate) fn through_relay(mut self, name: &str) -> Self {
         self.relay = Some(id(name, 1));
+        self.set_direct(false);
         self
+    }
+
+    pub(crate) fn with_send_buffer(mut self, bytes: usize) -> Self {
+        self.send_buffer_bytes = bytes;
+        self
+    }
+
+    /// Allows or refuses new connections to nodes other than the relay.
+    pub(crate) fn set_direct(&self, is_direct: bool) {
+        self.is_direct.store(is_direct, Ordering::Relaxed);
     }
 
     pub(crate) fn start(&self, name: &str, config: LinkConfig) -> Node {
@@ -96,6 +116,12 @@ impl Network {
         }
     }
 
+    /// Starts two nodes with the default configuration.
+    pub(crate) fn pair(&self) -> (Node, Node) {
+        let start = |name| self.start(name, LinkConfig::default());
+        (start("a"), start("b"))
+    }
+
     pub(crate) fn connect(&self, addr: SocketAddr) -> io::Result<Connection> {
         let (near_writer, far_reader) = self.carry(self.delays.to_acceptor);
         let (far_writer, near_reader) = self.carry(self.delays.to_dialer);
@@ -119,15 +145,17 @@ impl Network {
 
     /// Returns the writing and the reading end of one direction.
     fn carry(&self, delay: Duration) -> (DuplexStream, DuplexStream) {
-        let (writer, mut from) = duplex(CHUNK_BYTES);
+        let (writer, mut from) = duplex(self.send_buffer_bytes);
         let (mut to, reader) = duplex(CHUNK_BYTES);
+        let mut buffer = vec![0; self.send_buffer_bytes];
         self.carriers.lock().unwrap().spawn(async move {
-            let mut chunk = vec![0; CHUNK_BYTES];
-            while let Ok(length @ 1..) = from.read(&mut chunk).await {
-                let share = length as f64 / CHUNK_BYTES as f64;
-                sleep(delay.mul_f64(share).max(LATENCY)).await;
-                if to.write_all(&chunk[..length]).await.is_err() {
-                    break;
+            while let Ok(length @ 1..) = from.read(&mut buffer).await {
+                for chunk in buffer[..length].chunks(CHUNK_BYTES) {
+                    let share = chunk.len() as f64 / CHUNK_BYTES as f64;
+                    sleep(delay.mul_f64(share).max(LATENCY)).await;
+                    if to.write_all(chunk).await.is_err() {
+                        return;
+                    }
                 }
             }
         });
@@ -164,11 +192,12 @@ impl std::fmt::Debug for Port {
 impl Transport for Port {
     fn dial(&self, addr: SocketAddr) -> Boxed<'_, io::Result<Connection>> {
         Box::pin(async move {
-            match &self.network.relay {
-                Some(relay) if self.network.locate(relay) != Location::At(addr) => {
-                    Err(io::ErrorKind::HostUnreachable.into())
-                }
-                _ => self.network.connect(addr),
+            let network = &self.network;
+            let is_at = |relay| network.locate(relay) == Location::At(addr);
+            if network.is_direct.load(Ordering::Relaxed) || network.relay.iter().any(is_at) {
+                network.connect(addr)
+            } else {
+                Err(io::ErrorKind::HostUnreachable.into())
             }
         })
     }
@@ -198,4 +227,9 @@ impl Arriving for Incoming {
 
     // As under TLS, the dialer receives no reason.
     fn turn_away(self: Box<Self>, _: &[u8]) {}
+}
+
+/// Advances the paused time until the frames in transit have arrived.
+pub(crate) async fn settle() {
+    sleep(Duration::from_secs(1)).await;
 }

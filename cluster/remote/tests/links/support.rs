@@ -55,6 +55,15 @@ pub(crate) struct Recorder {
     pub(crate) gate: Option<Arc<Semaphore>>,
 }
 
+impl Recorder {
+    pub(crate) fn behind(gate: &Arc<Semaphore>) -> Self {
+        Self {
+            gate: Some(gate.clone()),
+            ..Self::default()
+        }
+    }
+}
+
 impl Actor for Recorder {
     type Msg = Msg;
     type Error = Failure;

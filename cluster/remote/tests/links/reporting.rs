@@ -1,0 +1,117 @@
+//! The errors, counters and warnings for messages that are not handled.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use tokio::sync::{Semaphore, oneshot};
+use tracing::Level;
+use treewarden_remote::{
+    LinkConfig, LinkCount, RemoteAskError, RemoteMessage, repeatable::Repeatable,
+};
+use treewarden_runtime::{AskError, Mailbox, Reply, SpawnOptions};
+use treewarden_testkit::LogCapture;
+
+use super::{
+    memory::{Network, settle},
+    support::*,
+};
+
+#[tokio::test(start_paused = true)]
+async fn size_limit_applies_to_the_first_small_messages() {
+    let network = Network::new();
+    let config = LinkConfig {
+        message_bytes_max: 4096,
+        ..LinkConfig::default()
+    };
+    let a = network.start("a", LinkConfig::default());
+    let b = network.start("b", config);
+    b.expose("r", Recorder::default());
+
+    let r = a.remote(&b, "r");
+    for length in [1, 5000, 2, 100_000] {
+        r.try_tell(Msg::Text("x".repeat(length))).unwrap();
+    }
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![1, 2]));
+    assert_eq!(a.count(LinkCount::MessagesNacked), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn warning_counts_the_only_waiting_message() {
+    let log = LogCapture::start(Level::WARN);
+    let network = Network::new();
+    let (a, b) = network.pair();
+    let recorder = Recorder::behind(&Arc::new(Semaphore::new(0)));
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let actor = b.system.spawn_with(options, recorder).unwrap();
+    b.links.expose("r", &actor).unwrap();
+    for number in 0..3 {
+        soon(a.remote(&b, "r").tell(Msg::Note(number)))
+            .await
+            .unwrap();
+    }
+
+    settle().await;
+    network.cut();
+    settle().await;
+    assert_eq!(b.count(LinkCount::MessagesDiscarded), 1);
+    let log = format!("{:?}", log.take());
+    assert!(log.contains("were discarded"), "{log}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn undecodable_delivery_is_not_counted_as_a_late_reply() {
+    #[derive(Serialize, Deserialize)]
+    struct Unknown(u8, String);
+
+    impl RemoteMessage for Unknown {
+        const NAME: &'static str = Msg::NAME;
+        const VERSION: u32 = Msg::VERSION;
+    }
+
+    let (a, b) = Network::new().pair();
+    b.expose("r", Recorder::default());
+    let r = a.links.remote::<Unknown>(&b.id, "r");
+    for length in [0, 2 << 20] {
+        let error = soon(r.deliver(Unknown(99, "x".repeat(length)))).await;
+        assert!(error.unwrap_err().is_safe_to_retry());
+    }
+    settle().await;
+    assert_eq!(a.count(LinkCount::RepliesLate), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn unread_asks_of_any_form_are_safe_to_retry() {
+    let (a, b) = Network::new().pair();
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    soon(r.tell(Msg::Text("x".repeat(200_000)))).await.unwrap();
+
+    let unread = async {
+        settle().await;
+        b.links.close();
+        let large = r.ask(|reply| Msg::Echo("x".repeat(200_000), reply));
+        tokio::join!(biased; soon(r.ask(Msg::Noted)), soon(large))
+    };
+    let (read, (plain, large)) = tokio::join!(biased; soon(r.ask(Msg::Hold)), unread);
+    assert_eq!(read, Err(AskError::Disconnected.into()));
+    assert_eq!(plain, Err(RemoteAskError::NodeDown));
+    assert_eq!(large, Err(RemoteAskError::NodeDown));
+}
+
+#[tokio::test(start_paused = true)]
+async fn forwarded_reply_of_an_abandoned_request_gets_no_reply() {
+    #[derive(Serialize, Deserialize)]
+    struct Both(Reply<()>, Reply<()>);
+
+    impl RemoteMessage for Both {
+        const NAME: &'static str = "test/both";
+        const VERSION: u32 = 1;
+    }
+
+    let a = Network::new().start("a", LinkConfig::default());
+    let links = a.links.weak().upgrade().unwrap();
+    let (answered, answer) = oneshot::channel();
+    let forwarded = Reply::from_fn(move |result| answered.send(result).unwrap());
+    drop(Repeatable::new(&links, |own| Both(own, forwarded)).unwrap());
+    assert_eq!(soon(answer).await, Ok(Err(AskError::NoReply)));
+}

@@ -1,0 +1,146 @@
+//! A name that passes to another actor while a channel to it is open.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use tokio::sync::Semaphore;
+use treewarden_remote::{LinkCount, OpenRefusal, RemoteAskError, RemoteMessage, Window};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Mailbox, SpawnOptions};
+
+use super::{
+    memory::{Network, settle},
+    support::*,
+};
+
+/// The next version of [`Msg`].
+#[derive(Serialize, Deserialize)]
+struct Next(Msg);
+
+impl RemoteMessage for Next {
+    const NAME: &'static str = Msg::NAME;
+    const VERSION: u32 = 2;
+}
+
+impl From<Msg> for Next {
+    fn from(message: Msg) -> Self {
+        Self(message)
+    }
+}
+
+struct Upgraded(Vec<u64>);
+
+impl Actor for Upgraded {
+    type Msg = Next;
+    type Error = Failure;
+
+    async fn handle(&mut self, Next(msg): Next, _: &mut Context<Self>) -> Result<(), Failure> {
+        match msg {
+            Msg::Note(number) => self.0.push(number),
+            Msg::Noted(reply) => reply.send(self.0.clone()),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+fn upgrade(node: &Node) -> ActorRef<Next> {
+    let upgraded = node.system.spawn(Upgraded(Vec::new()));
+    node.links.withdraw("r");
+    node.links.expose("r", &upgraded).unwrap();
+    upgraded
+}
+
+/// Exposes an actor that takes two notes, and further ones only after its gate has opened.
+fn expose_blocked(node: &Node) -> (ActorRef<Msg>, Arc<Semaphore>) {
+    let gate = Arc::new(Semaphore::new(0));
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let actor = node
+        .system
+        .spawn_with(options, Recorder::behind(&gate))
+        .unwrap();
+    node.links.expose("r", &actor).unwrap();
+    (actor, gate)
+}
+
+#[tokio::test(start_paused = true)]
+async fn tells_follow_a_name_to_an_actor_of_another_type() {
+    for backlog in [0, 1000] {
+        let (a, b) = Network::new().pair();
+        let (first, gate) = expose_blocked(&b);
+        let r = a.remote(&b, "r");
+        for number in 0..=backlog {
+            soon(r.tell(Msg::Note(number))).await.unwrap();
+        }
+        settle().await;
+
+        b.links.expose_also::<Msg, Next>("r", &upgrade(&b)).unwrap();
+        soon(r.tell(Msg::Note(0))).await.unwrap();
+        settle().await;
+        gate.add_permits(Semaphore::MAX_PERMITS);
+
+        // These take more than a window, so the credit must have passed on too.
+        for number in 1..10_000 {
+            soon(r.tell(Msg::Note(number))).await.unwrap();
+        }
+        assert!(soon(r.ask(Msg::Noted)).await == Ok((0..10_000).collect()));
+        assert!(soon(first.ask(Msg::Noted)).await == Ok((0..=backlog).collect()));
+        assert_eq!(b.count(LinkCount::LinksAccepted), 1);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn successor_that_does_not_take_the_type_refuses_the_channel() {
+    let (a, b) = Network::new().pair();
+    b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    soon(r.ask(Msg::Noted)).await.unwrap();
+
+    let _upgraded = upgrade(&b);
+    assert!(
+        soon(r.ask(Msg::Noted))
+            .await
+            .unwrap_err()
+            .is_safe_to_retry()
+    );
+    let refused = RemoteAskError::NotOpened(OpenRefusal::WrongVersion { takes: 2 });
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Err(refused));
+}
+
+#[tokio::test(start_paused = true)]
+async fn backlog_of_a_blocked_actor_passes_to_its_successor() {
+    let window = u64::from(treewarden_remote::LinkConfig::default().window.messages);
+    for tells in [Window::INITIAL.messages.into(), window] {
+        let (a, b) = Network::new().pair();
+        let (first, gate) = expose_blocked(&b);
+        let r = a.remote(&b, "r");
+        for number in 0..tells {
+            soon(r.tell(Msg::Note(number))).await.unwrap();
+        }
+        settle().await;
+
+        b.links.withdraw("r");
+        b.expose("r", Recorder::default());
+        assert!(soon(r.ask(Msg::Noted)).await == Ok((2..tells).collect()));
+        gate.add_permits(2);
+        assert_eq!(soon(first.ask(Msg::Noted)).await, Ok(vec![0, 1]));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_delivery_is_acknowledged_by_the_successor() {
+    let (a, b) = Network::new().pair();
+    let _first = expose_blocked(&b);
+    let r = a.remote(&b, "r");
+    for number in 0..2 {
+        soon(r.tell(Msg::Note(number))).await.unwrap();
+    }
+
+    let replace = async {
+        settle().await;
+        b.links.withdraw("r");
+        b.expose("r", Recorder::default());
+    };
+    let (delivered, ()) = tokio::join!(soon(r.deliver(Msg::Note(2))), replace);
+    assert_eq!(delivered, Ok(()));
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![2]));
+}
