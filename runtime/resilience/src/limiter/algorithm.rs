@@ -6,6 +6,10 @@ use std::time::{Duration, Instant};
 const MEASURING_LATENCIES: u32 = 10;
 /// It waits at least this long.
 const MEASURING_TIMEOUT_MIN: Duration = Duration::from_millis(100);
+/// A measurement takes about four latencies, so at least this many pass before the next one.
+const LATENCIES_BETWEEN_MEASUREMENTS: u32 = 20;
+/// A window whose calls are this many times faster than the baseline shows that it is too high.
+const FASTER_FACTOR: f64 = 2.0;
 
 /// How the limit is adapted.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -26,7 +30,8 @@ pub enum Algorithm {
         /// The acceptable multiple of the unloaded latency, from 1 to 10.
         tolerance: f64,
         /// How often the unloaded latency is measured again during an overload, by admitting only
-        /// the lowest limit for one window. It can be from 1 second to an hour.
+        /// the lowest limit for one window. It can be from 1 second to an hour. If calls are long,
+        /// the interval is extended to 20 times their mean latency.
         baseline_every: Duration,
     },
 }
@@ -71,6 +76,10 @@ impl Sample {
         self.latency_sum.as_secs_f64() / f64::from(self.completed.max(1))
     }
 
+    fn latency_mean(self) -> Duration {
+        self.latency_sum / self.completed.max(1)
+    }
+
     fn late_overloaded_share(self) -> f64 {
         let finished = f64::from(self.completed) + f64::from(self.late);
         f64::from(self.late_overloaded) / finished.max(1.0)
@@ -99,6 +108,9 @@ pub(super) struct Baseline {
     limit_before: Option<f64>,
     /// The mean latency of the window before a repeated measurement.
     latency_before: Option<Duration>,
+    /// Whether a window since the last measurement was much faster than the baseline. The mean of a
+    /// window is noisy and favors short calls, so it does not replace the baseline.
+    is_too_high: bool,
 }
 
 impl Baseline {
@@ -113,6 +125,32 @@ impl Baseline {
         self.measured_at = Some(now);
         Some(before)
     }
+
+    fn check_against(&mut self, sample: Sample) {
+        let is_faster = |unqueued_s| sample.latency_mean_s() * FASTER_FACTOR < unqueued_s;
+        // Rejections are fast, but say nothing about the latency of the service.
+        self.is_too_high |= sample.overloaded == 0 && self.latency_s.is_some_and(is_faster);
+    }
+
+    /// Returns whether enough time has passed since the last measurement.
+    ///
+    /// If a single window outlasted the interval, every window would start a measurement, and the
+    /// limit would never adapt.
+    fn is_due(self, every: Duration, sample: Sample, now: Instant) -> bool {
+        let latency = sample.latency_mean();
+        let every = every.max(latency.saturating_mul(LATENCIES_BETWEEN_MEASUREMENTS));
+        self.measured_at
+            .is_none_or(|measured_at| now.saturating_duration_since(measured_at) >= every)
+    }
+
+    /// Returns whether a measurement is worth its cost. It refuses most calls, so a known baseline
+    /// is measured again only if calls are refused already, and if the latency contradicts it.
+    fn is_in_doubt(self, tolerance: f64, sample: Sample) -> bool {
+        self.latency_s.is_none_or(|unqueued_s| {
+            let is_slower = sample.latency_mean_s() > tolerance * unqueued_s;
+            sample.has_refused && (is_slower || self.is_too_high)
+        })
+    }
 }
 
 impl Algorithm {
@@ -124,9 +162,11 @@ impl Algorithm {
         let Algorithm::Gradient { baseline_every, .. } = self else {
             return Duration::MAX;
         };
-        let latency = baseline.latency_before.unwrap_or(Duration::MAX);
+        let Some(latency) = baseline.latency_before else {
+            return baseline_every;
+        };
         let timeout = latency.saturating_mul(MEASURING_LATENCIES);
-        timeout.max(MEASURING_TIMEOUT_MIN).min(baseline_every)
+        timeout.max(MEASURING_TIMEOUT_MIN)
     }
 
     /// Returns the initial limit and baseline. The gradient algorithm starts with a measurement.
@@ -168,22 +208,18 @@ impl Algorithm {
                 if let Some(before) = baseline.limit_before.take() {
                     baseline.latency_s = Some(sample.latency_mean_s());
                     baseline.measured_at = Some(now);
+                    baseline.is_too_high = false;
                     return before;
                 }
 
                 // The latency of the service can change, so the baseline is measured periodically.
-                // A measurement refuses most calls. It is worth that only if the baseline is the
-                // reason why calls are refused already.
-                let is_measurement_due = baseline.measured_at.is_none_or(|measured_at| {
-                    now.saturating_duration_since(measured_at) >= baseline_every
-                });
-                let is_baseline_in_doubt = baseline.latency_s.is_none_or(|unqueued_s| {
-                    sample.has_refused && sample.latency_mean_s() > tolerance * unqueued_s
-                });
-                if is_measurement_due && is_baseline_in_doubt {
+                baseline.check_against(sample);
+                if baseline.is_due(baseline_every, sample, now)
+                    && baseline.is_in_doubt(tolerance, sample)
+                {
                     let (limit, measuring) = measuring(limit, lowest, *baseline);
                     *baseline = measuring;
-                    baseline.latency_before = Some(sample.latency_sum / sample.completed.max(1));
+                    baseline.latency_before = Some(sample.latency_mean());
                     return limit;
                 }
 

@@ -11,15 +11,17 @@
 //!
 //! **Cancelled calls** release their slots and are not measured. If all calls are cancelled, or hung
 //! calls fill the lowest limit, a gradient cannot measure its baseline. It then keeps the old
-//! baseline, and returns to the limit before. The first measurement gives up after the time between
-//! two measurements, and later ones after ten times the mean latency, but at least 100 ms.
+//! baseline, and returns to the limit before. The first measurement gives up after `baseline_every`
+//! without a response, and later ones after ten times the mean latency, but at least 100 ms.
 //!
 //! **Criticality.** [`Limiter::try_acquire_within`] lets a class of calls use only a share of the
 //! limit, so that sheddable calls are rejected before critical ones.
 //!
 //! **Defaults.** The gradient algorithm has a tolerance of 1.25. It measures its baseline with the
-//! first calls, and again every 30 s while it refuses calls because of their latency. The limit
-//! starts at 20 and stays between 4 and 1000. A window lasts at least 100 ms and 10 calls.
+//! first calls. While it refuses calls, it measures again if their latency exceeds the tolerance,
+//! or has been below half of the baseline. Measurements are at least 30 s and 20 mean latencies
+//! apart. The limit starts at 20 and stays between 4 and 1000. A window lasts at least 100 ms and
+//! 10 calls.
 //!
 //! **When not to use it.** The gradient algorithm needs comparable latencies, so give calls of 1 ms
 //! and calls of 10 s separate limiters. If only errors indicate overload, use AIMD. If the capacity

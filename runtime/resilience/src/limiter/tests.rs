@@ -257,11 +257,23 @@ fn threads_never_pass_the_limit_and_leave_nothing_in_flight() {
     assert_eq!(limiter.in_flight(), 0);
 }
 
-/// A simulated service with a queue in front of its workers. Each call takes 10 ms.
+/// A simulated service with a queue in front of its workers.
 struct Service {
     workers: usize,
+    call_takes: Duration,
     busy_until: Vec<Instant>,
     running: VecDeque<(Instant, InFlight)>,
+}
+
+impl Service {
+    fn new(workers: usize, call_takes: Duration) -> Self {
+        Self {
+            workers,
+            call_takes,
+            busy_until: Vec::new(),
+            running: VecDeque::new(),
+        }
+    }
 }
 
 /// Offers `rate` calls a second for `length`, evenly; returns the latencies of the second half.
@@ -290,7 +302,7 @@ fn offer(
             let free = (0..service.workers)
                 .min_by_key(|worker| service.busy_until[*worker])
                 .unwrap();
-            let ends = service.busy_until[free].max(*now) + ms(10);
+            let ends = service.busy_until[free].max(*now) + service.call_takes;
             service.busy_until[free] = ends;
             service.running.push_back((ends, call));
             if *now > begun + length / 2 {
@@ -310,11 +322,7 @@ fn check_gradient(workers: usize, load: u64, random: &mut Xorshift) {
         .begin(4 + random.below(900) as u32)
         .build()
         .unwrap();
-    let mut service = Service {
-        workers,
-        busy_until: Vec::new(),
-        running: VecDeque::new(),
-    };
+    let mut service = Service::new(workers, ms(10));
     let capacity = 100 * workers as u64;
     let mut now = Instant::now();
     let latencies = offer(&mut service, &limiter, &mut now, capacity * load, secs(40));
@@ -340,11 +348,7 @@ fn gradient_keeps_throughput_and_latency_at_10x_load() {
 #[test]
 fn the_gradient_follows_a_service_that_loses_and_regains_workers() {
     let limiter = LimiterConfig::default().build().unwrap();
-    let mut service = Service {
-        workers: 40,
-        busy_until: Vec::new(),
-        running: VecDeque::new(),
-    };
+    let mut service = Service::new(40, ms(10));
     let mut now = Instant::now();
     for (workers, capacity) in [(40, 4000), (10, 1000), (40, 4000)] {
         service.workers = workers;
@@ -356,6 +360,41 @@ fn the_gradient_follows_a_service_that_loses_and_regains_workers() {
             served >= 0.95 && p99 <= ms(50),
             "{workers} workers: {served}, {p99:?}"
         );
+    }
+}
+
+#[test]
+fn gradient_keeps_throughput_and_latency_of_long_calls() {
+    for call_takes_s in [10, 25, 45, 90] {
+        let call_takes = secs(call_takes_s);
+        let limiter = LimiterConfig::default().build().unwrap();
+
+        // The capacity is one call per second.
+        let mut service = Service::new(call_takes_s as usize, call_takes);
+        let length = call_takes * 400;
+        let latencies = offer(&mut service, &limiter, &mut Instant::now(), 3, length);
+        let served = latencies.len() as f64 / (length / 2).as_secs_f64();
+        let p99 = latencies[latencies.len() * 99 / 100];
+        assert!(
+            served >= 0.8 && p99 <= call_takes * 3,
+            "{call_takes:?}: {served}, {p99:?}"
+        );
+    }
+}
+
+#[test]
+fn baseline_of_a_slow_start_is_replaced_in_an_overload() {
+    // At the highest limit, a call takes 100 ms.
+    for at_first in [ms(30), ms(100), ms(300)] {
+        let limiter = LimiterConfig::default().limits(4, 100).build().unwrap();
+        let mut service = Service::new(10, at_first);
+        let mut now = Instant::now();
+        offer(&mut service, &limiter, &mut now, 100, secs(2));
+
+        service.call_takes = ms(10);
+        let latencies = offer(&mut service, &limiter, &mut now, 2000, secs(70));
+        let p99 = latencies[latencies.len() * 99 / 100];
+        assert!(p99 <= ms(40), "{at_first:?} at first: {p99:?}");
     }
 }
 
@@ -448,16 +487,17 @@ fn set_highest_caps_the_limit_and_keeps_calls_in_flight() {
 }
 
 /// Offers calls to a service that never queues, so that `concurrency` of them are in flight.
-/// Returns the share that was refused in five minutes, after a first minute.
+/// Returns the share that was refused after a warm-up of a minute or 30 latencies, if that is longer.
 fn refused_share(latency: Duration, concurrency: u32, mut cost: impl FnMut() -> Duration) -> f64 {
     let limiter = LimiterConfig::default().build().unwrap();
     let began = Instant::now();
+    let warm_up = secs(60).max(latency * 30);
     let mut running = std::collections::BTreeMap::<_, InFlight>::new();
     let mut offered = 0;
     let mut refused = 0;
     for number in 0.. {
         let now = began + latency * number / concurrency;
-        if now > began + secs(360) {
+        if now > began + warm_up * 6 {
             break;
         }
         while let Some(first) = running.first_entry() {
@@ -468,7 +508,7 @@ fn refused_share(latency: Duration, concurrency: u32, mut cost: impl FnMut() -> 
             first.remove().success(ends);
         }
 
-        let counts = u32::from(now > began + secs(60));
+        let counts = u32::from(now > began + warm_up);
         offered += counts;
         match limiter.try_acquire(now) {
             Ok(call) => drop(running.insert((now + cost(), number), call)),
@@ -480,7 +520,14 @@ fn refused_share(latency: Duration, concurrency: u32, mut cost: impl FnMut() -> 
 
 #[test]
 fn healthy_service_is_not_limited_whatever_its_latency() {
-    for (latency, concurrency) in [(ms(100), 20), (ms(500), 20), (secs(2), 20), (secs(2), 100)] {
+    let short = [(ms(100), 20), (ms(500), 20), (secs(2), 20), (secs(2), 100)];
+    let long = [
+        (secs(20), 50),
+        (secs(45), 23),
+        (secs(90), 45),
+        (secs(600), 99),
+    ];
+    for (latency, concurrency) in short.into_iter().chain(long) {
         let share = refused_share(latency, concurrency, || latency);
         assert!(share <= 0.01, "{concurrency} of {latency:?}: {share}");
     }
@@ -489,8 +536,11 @@ fn healthy_service_is_not_limited_whatever_its_latency() {
 #[test]
 fn healthy_service_with_varying_latency_is_not_limited() {
     for_seeds(10, |random| {
-        let share = refused_share(secs(2), 20, || ms(1000 + random.below(2000)));
-        assert!(share <= 0.02, "{share}");
+        for mean_ms in [2000, 60_000] {
+            let cost = || ms(mean_ms / 2 + random.below(mean_ms));
+            let share = refused_share(ms(mean_ms), 20, cost);
+            assert!(share <= 0.02, "{mean_ms} ms: {share}");
+        }
     });
 }
 
