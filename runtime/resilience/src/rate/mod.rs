@@ -5,11 +5,14 @@
 //!
 //! **Guarantee.** In any stretch of time `t` the weights admitted never exceed
 //! `burst + t * permits / period`. The time for one permit is rounded up to whole nanoseconds, so
-//! that the rate is missed by at most 0.1 %, and always downwards.
+//! that the rate is missed by at most 0.1 %, and always downwards. A caller that waits counts at
+//! the time of its turn, even if its task runs later.
 //!
 //! **Waiting.** `Rate::acquire` (feature `tokio`) waits in the queue, first come, first served. A
 //! cancelled caller leaves the queue, and later callers move up. A caller that is polled late,
-//! because its task was busy, may be admitted together with the next one.
+//! because its task was busy, does not delay later callers. After a pause of the runtime, all
+//! callers whose turns have passed therefore continue together. Add a
+//! [`bulkhead`](crate::bulkhead) to bound how many of them run at once.
 //!
 //! **Defaults.** None for the rate: you must know it. The burst is the permits of one period.
 //!

@@ -223,10 +223,12 @@ impl WaitQueue {
             self.keep_apart(position, std::mem::take(&mut taken_ns));
         }
 
-        // Permits that accrued while the burst was full are lost, and move no turn up.
+        // Permits that accrued while the burst was full are lost, and move no turn up. A turn
+        // that is later anyway gets no gap, because each cancellation walks up to the last gap.
         let mut behind = self.turns.range(position..);
         if let Some(lost_until_ns) = lost_until_ns
             && let Some(next) = behind.position(|turn| turn.timer.is_some())
+            && self.full_behind(position + next, lost_until_ns) < lost_until_ns
         {
             self.keep_apart(position + next, lost_until_ns);
         }

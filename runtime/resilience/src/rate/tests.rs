@@ -596,6 +596,26 @@ fn long_queue_is_cancelled_quickly_while_a_waiter_is_due() {
     }
 }
 
+/// This takes minutes if the first cancellation makes each later one search the queue up to it.
+#[test]
+fn long_queue_is_cancelled_quickly_after_a_waiter_near_its_end() {
+    let (done, is_done) = std::sync::mpsc::channel();
+    thread::spawn(move || {
+        let rate = RateConfig::new(1, ms(1)).build().unwrap();
+        let epoch = Instant::now();
+        let enter = |_| rate.enter(1, Duration::MAX, epoch).unwrap();
+        let mut tickets: Vec<_> = (0..100_000).filter_map(enter).collect();
+
+        let late = epoch + ms(5);
+        rate.leave(tickets.remove(tickets.len() - 2), late);
+        for ticket in tickets {
+            rate.leave(ticket, late);
+        }
+        done.send(rate.try_acquire(1, late)).unwrap();
+    });
+    assert_eq!(is_done.recv_timeout(secs(15)), Ok(Ok(())));
+}
+
 /// This takes minutes if each call searches the turns that were served before it.
 #[test]
 fn long_queue_is_served_behind_a_waiter_that_is_not_polled() {
