@@ -71,6 +71,8 @@ pub struct Rejected {
     /// The time until the breaker admits a probe, or `None` if that depends on other probes or on
     /// an operator.
     pub retry_after: Option<Duration>,
+    /// How long a retry waits for the outcome of the probes, if the breaker is half-open.
+    pub(crate) probes_wait: Option<Duration>,
 }
 
 impl fmt::Display for Rejected {
@@ -190,14 +192,14 @@ impl Breaker {
                 // Another thread may have closed the breaker since an earlier iteration.
                 State::Closed => return Ok(self.permit(word, Role::Counted, &now)),
                 State::ForcedClosed => return Ok(self.permit(word, Role::Uncounted, &now)),
-                State::ForcedOpen => return Err(rejected(word, None)),
+                State::ForcedOpen => return Err(self.rejected(word, None)),
 
                 State::Open => {
                     let now = now();
                     let until_ms = word.time_ms();
                     let left_ms = until_ms.saturating_sub(self.ms(now));
                     if left_ms > 0 {
-                        return Err(rejected(word, Some(Duration::from_millis(left_ms))));
+                        return Err(self.rejected(word, Some(Duration::from_millis(left_ms))));
                     }
                     self.begin_round(word, Cause::WaitOver, now);
                 }
@@ -223,7 +225,7 @@ impl Breaker {
                     let now = now();
                     // The probes may end at any moment, so `retry_after` is unknown.
                     if self.ms(now) < word.time_ms() {
-                        return Err(rejected(word, None));
+                        return Err(self.rejected(word, None));
                     }
                     self.begin_round(word, Cause::ProbesLost, now);
                 }
@@ -231,6 +233,17 @@ impl Breaker {
 
             // This thread or another one has changed the word, so the decision starts over.
             word = self.load();
+        }
+    }
+
+    fn rejected(&self, word: Word, retry_after: Option<Duration>) -> Rejected {
+        // If the probes fail, the breaker stays open for longer than this anyway. If they hang, a
+        // new round begins after their timeout.
+        let probes_wait = self.config.open_for.min(self.config.probe_timeout);
+        Rejected {
+            state: word.state(),
+            retry_after,
+            probes_wait: (word.state() == State::HalfOpen).then_some(probes_wait),
         }
     }
 
@@ -412,12 +425,5 @@ impl Breaker {
         let epoch = *self.epoch.get_or_init(|| now);
         let since_epoch = now.saturating_duration_since(epoch).saturating_add(wait);
         u64::try_from(since_epoch.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
-    }
-}
-
-fn rejected(word: Word, retry_after: Option<Duration>) -> Rejected {
-    Rejected {
-        state: word.state(),
-        retry_after,
     }
 }

@@ -21,11 +21,15 @@ impl From<Rejected> for Failed {
 impl Rejected {
     /// Makes a [`retry`](crate::retry) wait until the breaker admits probes, and try again then.
     /// The caller is blocked for that long, so use this only for background work.
+    ///
+    /// If other calls have taken all probes, the retry waits for the breaker's `open_for`, or for
+    /// its `probe_timeout` if that is shorter. Each rejection counts as an attempt, so allow more
+    /// attempts if the probes can take longer than that.
     #[must_use]
     pub fn wait_for_probe(self) -> Failed {
         Failed {
             class: Class::NotHandled,
-            retry_after: self.retry_after,
+            retry_after: self.retry_after.or(self.probes_wait),
         }
     }
 }

@@ -412,6 +412,33 @@ async fn an_open_breaker_ends_a_retry_at_once_unless_it_is_told_to_wait() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn retries_that_get_no_probe_wait_until_the_probes_have_passed() {
+    let breaker = Arc::new(BreakerConfig::default().min_calls(1).build().unwrap());
+    let now = tokio::time::Instant::now().into_std();
+    breaker.try_acquire(now).unwrap().failure(now);
+
+    let waits = |error: &CallError<()>| match error {
+        CallError::Rejected(rejected) => rejected.wait_for_probe(),
+        CallError::Failed(()) => Class::Permanent.into(),
+    };
+    let mut jobs = tokio::task::JoinSet::new();
+    for _ in 0..20 {
+        let breaker = breaker.clone();
+        jobs.spawn(async move {
+            let call = |_| {
+                breaker.call(async {
+                    tokio::time::sleep(secs(1)).await;
+                    Ok(())
+                })
+            };
+            let retry = config().build().unwrap();
+            retry.run(Idempotency::Natural, waits, call).await.is_ok()
+        });
+    }
+    assert_eq!(jobs.join_all().await, [true; 20]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn cancellation_between_attempts_refunds_the_budget() {
     let budget = BudgetConfig::default().ratio(0.0).reserve_per_second(0.1);
     let budget = Arc::new(budget.build().unwrap());
