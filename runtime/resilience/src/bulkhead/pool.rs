@@ -61,6 +61,10 @@ impl Bulkhead {
         WeakBulkhead(Arc::downgrade(&self.0))
     }
 
+    pub(crate) fn has_clones(&self) -> bool {
+        Arc::strong_count(&self.0) > 1
+    }
+
     /// Returns the maximum number of concurrent calls.
     #[must_use]
     pub fn permits(&self) -> u32 {

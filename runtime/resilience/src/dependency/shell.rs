@@ -142,4 +142,8 @@ impl Dependency {
     pub fn rate(&self) -> Option<&Arc<Rate>> {
         self.0.rate.as_ref()
     }
+
+    pub(crate) fn has_clones(&self) -> bool {
+        Arc::strong_count(&self.0) > 1
+    }
 }

@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use treewarden_base::sync::MutexExt;
 
+use super::policies::has_clones;
 use super::{KeyedConfig, Policy};
 use crate::status::{Describe, Passage, Status, Watch, Watched};
 
@@ -43,11 +44,16 @@ struct Entry<P> {
     policy: Arc<P>,
     turn: u64,
     used_at: Instant,
+    /// Whether the policy had clones when it was created, as when several keys share it. Its clones
+    /// then do not show that a caller holds it.
+    was_shared: bool,
 }
 
 impl<P: Policy> Entry<P> {
     fn is_in_use(&self, now: Instant) -> bool {
-        Arc::strong_count(&self.policy) > 1 || self.policy.is_busy(now)
+        Arc::strong_count(&self.policy) > 1
+            || (!self.was_shared && has_clones(&*self.policy))
+            || self.policy.is_busy(now)
     }
 }
 
@@ -131,6 +137,7 @@ impl<K: Clone + Eq + Hash, P: Policy> Table<K, P> {
 
     fn insert(&mut self, key: K, policy: Arc<P>, now: Instant) {
         let entry = Entry {
+            was_shared: has_clones(&*policy),
             policy,
             turn: self.next_turn,
             used_at: now,

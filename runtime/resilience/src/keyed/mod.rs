@@ -5,8 +5,9 @@
 //!
 //! **Rules.**
 //! - A key expires when it was not used for the idle timeout, unless its policy is
-//!   [busy](Policy::is_busy) or a caller still holds it. Expiry therefore never frees a permit or
-//!   closes a breaker. An open breaker that gets no more calls stays until it is evicted.
+//!   [busy](Policy::is_busy) or a caller still holds it. A clone of a bulkhead, a limiter or a
+//!   dependency holds it too. Expiry therefore never frees a permit or closes a breaker. An open
+//!   breaker that gets no more calls stays until it is evicted.
 //! - An expired key starts with a new policy. It loses the limit that a limiter has learned, and
 //!   any setting that was changed at run time. Set lasting limits in [`KeyedConfig::build_with`].
 //! - A new key is never rejected. At the maximum, it evicts the least recently used key that is not

@@ -1,5 +1,6 @@
 //! The policies that can be kept by key, and the configurations that build them.
 
+use std::any::Any;
 use std::time::Instant;
 
 use crate::ConfigError;
@@ -29,6 +30,16 @@ pub trait Template<P>: Send + Sync + 'static {
     ///
     /// Fails if the configuration is invalid. A template must fail either always or never.
     fn instantiate(&self) -> Result<P, ConfigError>;
+}
+
+/// Returns whether `policy` shares its state with a clone. Only these three policies can be cloned.
+pub(super) fn has_clones(policy: &dyn Any) -> bool {
+    #[cfg(feature = "tokio")]
+    if let Some(dependency) = policy.downcast_ref::<Dependency>() {
+        return dependency.has_clones();
+    }
+    policy.downcast_ref().is_some_and(Bulkhead::has_clones)
+        || policy.downcast_ref().is_some_and(Limiter::has_clones)
 }
 
 impl Policy for Rate {

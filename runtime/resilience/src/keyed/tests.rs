@@ -5,6 +5,8 @@ use std::time::Instant;
 use super::*;
 use crate::breaker::{Breaker, BreakerConfig, State};
 use crate::bulkhead::{Bulkhead, BulkheadConfig};
+use crate::dependency::{Dependency, DependencyConfig};
+use crate::limiter::{Limiter, LimiterConfig};
 use crate::rate::{Rate, RateConfig};
 use crate::status::{Describe, MetricValue};
 use crate::testing::{for_seeds, ms, secs};
@@ -52,6 +54,35 @@ fn expiry_never_lifts_a_limit() {
     let breakers: Keyed<u8, Breaker> = config(10).build(BreakerConfig::default()).unwrap();
     breakers.get(&1, now).force_open(now);
     assert_eq!(breakers.get(&1, later).state(), State::ForcedOpen);
+}
+
+#[test]
+fn key_does_not_expire_while_a_caller_holds_a_clone() {
+    fn check<P: Policy + Clone>(template: impl Template<P>) {
+        let keyed: Keyed<u8, P> = config(10).build(template).unwrap();
+        let now = Instant::now();
+        let policy = Arc::downgrade(&keyed.get(&1, now));
+        let held = P::clone(&keyed.get(&1, now));
+        keyed.get(&1, now + secs(600));
+        assert!(policy.upgrade().is_some());
+
+        drop(held);
+        keyed.get(&1, now + secs(1200));
+        assert!(policy.upgrade().is_none());
+    }
+    check::<Bulkhead>(BulkheadConfig::new(1));
+    check::<Limiter>(LimiterConfig::default());
+    check::<Dependency>(DependencyConfig::new(secs(1)));
+}
+
+#[test]
+fn keys_that_share_one_policy_expire() {
+    let shared = BulkheadConfig::new(1).build().unwrap();
+    let keyed = config(10).build_with(move |_: &u8| shared.clone()).unwrap();
+    let now = Instant::now();
+    keyed.get(&1, now);
+    keyed.get(&2, now + secs(60));
+    assert_eq!(keyed.keys(), 1);
 }
 
 #[test]
