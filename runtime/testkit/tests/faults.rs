@@ -247,6 +247,29 @@ async fn wrapped_actor_can_stop_through_its_context() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn stopped_actor_does_not_handle_a_duplicate() {
+    struct Once(Recipient<u32>);
+
+    impl Actor for Once {
+        type Msg = u32;
+        type Error = Failure;
+
+        async fn handle(&mut self, n: u32, cx: &mut Context<Self>) -> Result<(), Failure> {
+            cx.stop();
+            Ok(self.0.tell(n).await?)
+        }
+    }
+
+    let system = System::new("test");
+    let mut probe = Probe::<u32>::spawn(&system, "probe");
+    let plan = FaultPlan::seeded(7).duplicate(When::nth(1));
+    let once = system.spawn(plan.wrap(Once(probe.recipient())));
+    once.tell(1).await.expect("it is there");
+    settle().await;
+    assert_eq!([probe.take(), probe.take()], [Some(1), None]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn relay_injects_faults_in_front_of_an_actor() {
     let system = System::new("test");
     let mut probe = Probe::spawn(&system, "probe");

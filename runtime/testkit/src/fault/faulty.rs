@@ -95,8 +95,14 @@ impl<A: Actor> Actor for Faulty<A> {
         if let Some(copy) = faults.duplicate {
             record(Fault::Duplicated);
             self.deliver(copy, cx).await?;
+
+            // An incarnation that stops after the current message would not handle a real duplicate.
+            if !cx.is_stopping() {
+                self.deliver(message, cx).await?;
+            }
+        } else {
+            self.deliver(message, cx).await?;
         }
-        self.deliver(message, cx).await?;
 
         if let Some(crash) = faults.crash_after {
             record(Fault::CrashedAfter(crash));

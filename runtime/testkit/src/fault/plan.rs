@@ -207,7 +207,8 @@ impl<M: Send + 'static> FaultPlan<M> {
         self.rule(when, FaultKind::Lose)
     }
 
-    /// Makes the actor handle the selected messages twice in a row.
+    /// Makes the actor handle the selected messages twice in a row. If the actor fails or is
+    /// stopping after the first time, it handles the message only once.
     pub fn duplicate(self, when: When<M>) -> Self
     where
         M: Clone,

@@ -71,7 +71,9 @@ impl Env {
     /// Spawns a task that is scheduled by the seed. If it panics, the run has failed.
     ///
     /// Tasks from [`tokio::spawn`] are not scheduled by the seed. They run in tokio's order,
-    /// between the turns of the scheduled tasks.
+    /// between the turns of the scheduled tasks. As in a `#[tokio::test]`, the panic of such a task
+    /// is only returned by its `JoinHandle`. Its polls do not count as turns, and the clock stands
+    /// still while it can run, so no limit of the run ends an endless loop in it.
     pub fn spawn<F>(&self, future: F) -> JoinHandle<F::Output>
     where
         F: Future<Output: Send + 'static> + Send + 'static,

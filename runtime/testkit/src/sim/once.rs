@@ -35,7 +35,7 @@ pub struct Run {
 pub enum Failed {
     /// The body panicked.
     Panicked(String),
-    /// A task that the body had spawned panicked.
+    /// A task from [`Env::spawn`] panicked.
     TaskPanicked(String),
     /// The body did not end before this time had passed in the run.
     OutOfTime(Duration),

@@ -57,6 +57,8 @@ impl Seeds {
     }
 
     /// Sets the maximum number of turns of a run. The default is one million.
+    ///
+    /// The polls of a task from [`tokio::spawn`] are not turns; see [`Env::spawn`].
     pub fn turns_max(mut self, turns: u64) -> Self {
         self.limits.turns = turns;
         self
