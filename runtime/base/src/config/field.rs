@@ -1,6 +1,6 @@
 //! The tree of a TOML document, in which each field knows where it was written.
 
-use std::sync::Arc;
+use std::{num::IntErrorKind, sync::Arc};
 
 use toml::{
     de::{DeTable, DeValue},
@@ -40,7 +40,8 @@ pub struct Field {
     pub place: Place,
     /// The value. For a variable, this is its text read as TOML, if that is possible.
     pub value: Value,
-    /// The text of a scalar without its quotes, or of a variable exactly as it was written.
+    /// The text of a scalar without its quotes, or of a variable exactly as it was written. In a
+    /// document, a number loses its underscores, and a date has its standard form.
     pub text: Option<String>,
 }
 
@@ -164,20 +165,24 @@ fn convert(
     place_of: &dyn Fn(usize) -> Place,
 ) -> Result<Field, Error> {
     let too_large = || Error::at(place.clone(), "the number is too large");
+    let invalid = || Error::at(place.clone(), "the number is invalid");
 
     let (value, text) = match value {
         DeValue::String(text) => (Value::String(text.to_string()), Some(text.to_string())),
         DeValue::Integer(number) => {
             let parsed = i128::from_str_radix(number.as_str(), number.radix());
-            let parsed = parsed.map_err(|_| too_large())?;
+            let parsed = parsed.map_err(|error| match error.kind() {
+                IntErrorKind::PosOverflow | IntErrorKind::NegOverflow => too_large(),
+                _ => invalid(),
+            })?;
             (Value::Integer(parsed), Some(number.to_string()))
         }
         DeValue::Float(number) => {
             // A number that overflows parses as infinity, which is valid only if written as `inf`.
-            let parsed = number.as_str().parse::<f64>().ok();
-            let parsed =
-                parsed.filter(|value| !value.is_infinite() || number.as_str().contains("inf"));
-            let parsed = parsed.ok_or_else(too_large)?;
+            let parsed = number.as_str().parse::<f64>().map_err(|_| invalid())?;
+            if parsed.is_infinite() && !number.as_str().contains("inf") {
+                return Err(too_large());
+            }
             (Value::Float(parsed), Some(number.to_string()))
         }
         DeValue::Boolean(is) => (Value::Boolean(*is), Some(is.to_string())),

@@ -31,7 +31,8 @@ impl Section {
     }
 
     /// Reads each scalar from its trimmed text, so that quotes are optional, and accepts a single
-    /// value in place of a list. The nested sections are lenient too.
+    /// value in place of a list. The nested sections are lenient too. A text that TOML reads as a
+    /// number or a date, such as `2024_01`, needs quotes to keep its exact form.
     #[must_use]
     pub fn lenient(mut self) -> Self {
         self.is_lenient = true;

@@ -63,6 +63,14 @@ fn only_a_lenient_section_converts_between_types() {
 }
 
 #[test]
+fn a_number_without_digits_is_not_reported_as_too_large() {
+    let message = |document: &str| Field::parse(document).unwrap_err().message().to_owned();
+    assert_eq!(message("a = 0x"), "the number is invalid");
+    let huge = format!("a = {}", "9".repeat(40));
+    assert_eq!(message(&huge), "the number is too large");
+}
+
+#[test]
 fn integers_cover_i64_and_u64_in_every_notation() {
     let mut whole = section("a = 18446744073709551615\nb = -1_0");
     assert_eq!(whole.integer("a", 0..=u64::MAX), Ok(Some(u64::MAX)));
