@@ -5,13 +5,14 @@ use std::collections::{HashMap, HashSet};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote};
 use syn::{
-    Attribute, Error, GenericParam, Generics, Ident, ImplItem, ImplItemFn, Item, ItemImpl, Path,
-    Result, ReturnType, Type, Visibility,
+    Error, GenericParam, Generics, Ident, ImplItem, ImplItemFn, Item, ItemImpl, Path, Result,
+    ReturnType, Type, Visibility,
 };
 
 use crate::{
     arguments::{Arguments, facade},
     errors::Errors,
+    expand::inherited,
     method::{self, Mark, Method},
     remote::WireType,
     types::{bare, generics_of, last_segment, require_send},
@@ -40,8 +41,8 @@ pub(crate) struct Names {
     pub(crate) runtime: TokenStream,
     /// Present if other nodes can call the actor.
     pub(crate) remote: Option<WireType>,
-    /// `cfg` attributes of the block.
-    pub(crate) cfgs: Vec<Attribute>,
+    /// The attributes of the block that apply to each generated item.
+    pub(crate) inherited: TokenStream,
 }
 
 const HOOKS: [&str; 3] = ["started", "stopped", "label"];
@@ -317,12 +318,7 @@ fn names(
         error: arguments.error,
         derive: arguments.derive.map(ToTokens::into_token_stream),
         runtime: quote!(#krate::runtime),
-        cfgs: block
-            .attrs
-            .iter()
-            .filter(|attribute| attribute.path().is_ident("cfg"))
-            .cloned()
-            .collect(),
+        inherited: inherited(&block.attrs),
     }
 }
 

@@ -101,7 +101,9 @@ use proc_macro::TokenStream;
 /// - The other arguments are the fields of the message, in order. They must be owned values,
 ///   because the message outlives the call.
 /// - Synchronous code replaces `.await` with `.blocking(timeout)`.
-/// - Documentation, `cfg`, `deprecated` and visibility are copied from the method.
+/// - Documentation, `cfg`, `deprecated` and visibility are copied from the method. A lint that the
+///   method or the block allows is allowed in the generated code too. Attributes inside `cfg_attr`
+///   are neither copied nor recognized as markers.
 /// - An error becomes the actor's error with `?`, and the
 ///   [`Failure`](../treewarden_runtime/struct.Failure.html) names the line at which the method
 ///   declares its return type.
@@ -135,7 +137,9 @@ use proc_macro::TokenStream;
 /// with `RemoteAskError` instead of `AskError`, even if the actor is local.
 ///
 /// A rolling deploy can add methods, and arguments of an `Option` type. Methods and arguments are
-/// identified by their names. Other changes need a new method, or a new `version`.
+/// identified by their names. Other changes need a new method, or a new `version`. Leading
+/// underscores are not part of an argument's name, unless the method has both `_limit` and `limit`.
+/// Do not add one of these beside the other, because that changes the name of `_limit`.
 ///
 /// `#[tell(local)]` marks a message that other nodes cannot send, such as that of a monitor or a
 /// timer. Its arguments need no serde traits.
@@ -185,6 +189,10 @@ use proc_macro::TokenStream;
 /// the parameters of its bound, such as the `T` of `I: Iterator<Item = T>`. The macro cannot see
 /// which trait defines it. If `I` has further bounds, other than common ones such as `Clone` or
 /// `Display`, write `T` instead of `I::Item`.
+///
+/// If a message needs an omitted bound, repeat the bound without the omitted parameter. For example,
+/// `S: Store + Store<Error = E>` lets a message contain an `S::Key`, or a `Request<S>` that requires
+/// `S: Store`.
 ///
 /// A parameter that is used only by methods with a `cfg` attribute needs one of them in every
 /// configuration, because the enum cannot have an unused parameter.

@@ -20,7 +20,7 @@ pub(crate) struct Method {
     pub(crate) name: Ident,
     pub(crate) variant: Ident,
     pub(crate) vis: Visibility,
-    /// `doc`, `cfg` and `deprecated`.
+    /// `doc`, `cfg`, `deprecated`, `allow` and `expect`.
     pub(crate) attributes: Vec<Attribute>,
     pub(crate) is_async: bool,
     /// Whether other nodes cannot send this message to a remote actor.
@@ -236,7 +236,7 @@ fn read_with(
     };
 
     // Only these attributes also apply to the generated variant or client method.
-    let copied = ["doc", "cfg", "deprecated"];
+    let copied = ["doc", "cfg", "deprecated", "allow", "expect"];
     Some(Method {
         name: signature.ident.clone(),
         variant: variant(&signature.ident),

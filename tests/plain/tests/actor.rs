@@ -818,3 +818,90 @@ async fn context_and_label_can_depend_on_the_configuration() {
     let echo = QuietMsg::Echo(7, Reply::from_fn(drop));
     assert_eq!(Quiet::label(&echo), "Echo");
 }
+
+mod repeated_bound {
+    //! The messages need `S: Store`, but the bound that names the omitted `E` is omitted.
+
+    pub(crate) trait Store {
+        type Key: Send + 'static;
+        type Error;
+    }
+
+    pub(crate) trait Named {}
+
+    impl Store for () {
+        type Key = u8;
+        type Error = ();
+    }
+
+    impl Named for () {}
+
+    pub(crate) struct Request<S: Store>(pub(crate) S::Key);
+
+    pub(crate) struct Keeper<S>(pub(crate) S);
+
+    #[treewarden::actor]
+    impl<S, E> Keeper<S>
+    where
+        S: Store + Store<Error = E> + Named + Send + 'static,
+    {
+        #[ask]
+        pub(crate) fn key(&mut self, request: Request<S>) -> S::Key {
+            request.0
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn bound_is_kept_if_it_is_repeated_without_the_omitted_parameter() {
+    use repeated_bound::*;
+
+    let system = System::new("test");
+    let keeper = KeeperClient::from(system.spawn(Keeper(())));
+    assert_eq!(keeper.key(Request(7)).await, Ok(7));
+}
+
+/// This compiles only if the generated code allows the lints that its source allows.
+mod allowed_lints {
+    #[deprecated]
+    #[derive(serde::Serialize, serde::Deserialize)]
+    struct Legacy;
+
+    struct OnMethods;
+
+    #[treewarden::actor(remote = "test/on-methods")]
+    impl OnMethods {
+        #[tell]
+        #[allow(deprecated, non_snake_case)]
+        fn put(&mut self, _Old: Legacy) {}
+
+        #[ask]
+        #[expect(deprecated)]
+        fn get(&mut self) -> Legacy {
+            Legacy
+        }
+    }
+
+    struct OnBlock;
+
+    #[allow(deprecated)]
+    #[treewarden::actor(remote = "test/on-block")]
+    impl OnBlock {
+        #[tell]
+        fn put(&mut self, _old: Legacy) {}
+
+        #[hook]
+        fn label(_: &OnBlockMsg) -> &'static str {
+            std::any::type_name::<Legacy>()
+        }
+    }
+
+    #[test]
+    fn generated_code_allows_the_lints_that_its_source_allows() {
+        use treewarden::prelude::*;
+
+        fn is_actor(_: impl Actor) {}
+        is_actor(OnMethods);
+        is_actor(OnBlock);
+    }
+}

@@ -18,7 +18,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         vis,
         generics,
         runtime,
-        cfgs,
+        inherited,
         ..
     } = names;
     let message = names.message_type();
@@ -39,7 +39,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
     });
     let implement = |of: TokenStream, items: TokenStream| {
         quote! {
-            #(#cfgs)*
+            #inherited
             impl #bounds #of #where_clause {
                 #items
             }
@@ -97,7 +97,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         .map(|wire_type| remote_traits(names, wire_type));
 
     quote! {
-        #(#cfgs)*
+        #inherited
         #[doc = #doc]
         #[allow(dead_code)]
         #vis struct #client #bounds (#reference) #where_clause;
@@ -119,7 +119,7 @@ fn remote_traits(names: &Names, wire_type: &WireType) -> TokenStream {
         client,
         message,
         runtime,
-        cfgs,
+        inherited,
         ..
     } = names;
     let cluster = &wire_type.cluster;
@@ -132,10 +132,10 @@ fn remote_traits(names: &Names, wire_type: &WireType) -> TokenStream {
         quote!(#cluster::groups::GroupRouter),
     ];
 
-    // The anonymous constant lets one set of `cfg` attributes cover all implementations. They have
+    // The anonymous constant lets one set of attributes cover all implementations. They have
     // no generics, because the messages of a remote actor cannot be generic.
     quote! {
-        #(#cfgs)*
+        #inherited
         const _: () = {
             #(impl ::core::convert::From<#sources<#message>> for #client {
                 fn from(source: #sources<#message>) -> Self {
@@ -192,7 +192,8 @@ fn tell(method: &Method, names: &Names) -> TokenStream {
     let arguments = arguments(method);
     // A tell has no reply field, hence `None`.
     let made = made(method, names, None);
-    let attributes = method.attributes(&["cfg", "deprecated"]);
+    let inherited = method.inherited();
+    let deprecated = method.attributes(&["deprecated"]);
     let doc = method.doc(&names.actor);
     // With the span of the method's name, errors in these calls are reported at that method.
     let this = this(name.span());
@@ -213,13 +214,15 @@ fn tell(method: &Method, names: &Names) -> TokenStream {
     };
 
     quote! {
-        #attributes
+        #inherited
+        #deprecated
         #doc
         #vis fn #name(&self #arguments) -> #future<'_, #message> {
             #tell
         }
 
-        #attributes
+        #inherited
+        #deprecated
         #[doc = #try_doc]
         #vis fn #try_name(&self #arguments) -> ::core::result::Result<(), #error<#message>> {
             #try_tell
@@ -233,7 +236,8 @@ fn ask(method: &Method, answer: &syn::Type, names: &Names) -> TokenStream {
     let Method { name, vis, .. } = method;
     let message = names.message_type();
     let arguments = arguments(method);
-    let attributes = method.attributes(&["cfg", "deprecated"]);
+    let inherited = method.inherited();
+    let deprecated = method.attributes(&["deprecated"]);
     let doc = method.doc(&names.actor);
     // The mixed-site span keeps this name distinct from an argument that is named `reply`.
     let reply = Ident::new("reply", Span::mixed_site());
@@ -265,7 +269,8 @@ fn ask(method: &Method, answer: &syn::Type, names: &Names) -> TokenStream {
     };
 
     quote! {
-        #attributes
+        #inherited
+        #deprecated
         #doc
         #vis fn #name(&self #arguments) -> #future {
             #ask

@@ -11,7 +11,9 @@ use crate::{
 
 pub(super) fn expand(input: &Input) -> TokenStream {
     let names = &input.names;
-    let Names { runtime, cfgs, .. } = names;
+    let Names {
+        runtime, inherited, ..
+    } = names;
     let (generics, _, where_clause) = input.block.generics.split_for_impl();
     let actor = &input.block.self_ty;
     let message = names.message_type();
@@ -41,7 +43,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
     };
     let hooks = &input.hooks;
     quote! {
-        #(#cfgs)*
+        #inherited
         impl #generics #runtime::Actor for #actor #where_clause {
             #types
 
@@ -71,7 +73,7 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
     let Method { name, variant, .. } = method;
     let message = &names.message;
     let reply = local("reply");
-    let cfgs = method.attributes(&["cfg"]);
+    let inherited = method.inherited();
 
     // A message without arguments or a reply is a unit variant, which takes no parentheses.
     let mut bindings: Vec<_> = method.fields().map(|(name, _)| quote!(#name)).collect();
@@ -109,7 +111,7 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
         // A tell has no reply, and a method that takes a `Reply` sends the reply itself.
         Answer::None | Answer::Replied(_) => call,
     };
-    quote!(#cfgs #message::#variant #pattern => #body,)
+    quote!(#inherited #message::#variant #pattern => #body,)
 }
 
 /// Generates `Actor::label` for the configurations in which no hook of the user replaces it.

@@ -14,7 +14,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         message,
         vis,
         generics,
-        cfgs,
+        inherited,
         ..
     } = names;
     let doc = format!(" The messages of `{}`.", names.actor);
@@ -23,7 +23,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
     let variants = input.methods.iter().map(|method| variant(method, names));
     let kind = quote_spanned!(names.actor.span()=> enum);
     quote! {
-        #(#cfgs)*
+        #inherited
         #[doc = #doc]
         #(#[derive(#derive)])*
         #vis #kind #message #generics #where_clause {
@@ -35,15 +35,15 @@ pub(super) fn expand(input: &Input) -> TokenStream {
 fn variant(method: &Method, names: &Names) -> TokenStream {
     let runtime = &names.runtime;
     let variant = &method.variant;
-    let cfgs = method.attributes(&["cfg"]);
+    let inherited = method.inherited();
     let doc = method.doc(&names.actor);
     let mut fields: Vec<_> = method.fields().map(|(_, ty)| quote!(#ty)).collect();
     if let Some(answer) = method.answer() {
         fields.push(quote!(#runtime::Reply<#answer>));
     }
     if fields.is_empty() {
-        quote!(#cfgs #doc #variant,)
+        quote!(#inherited #doc #variant,)
     } else {
-        quote!(#cfgs #doc #variant(#(#fields),*),)
+        quote!(#inherited #doc #variant(#(#fields),*),)
     }
 }

@@ -56,6 +56,10 @@ impl Method {
         selected(&self.attributes, names)
     }
 
+    fn inherited(&self) -> TokenStream {
+        inherited(&self.attributes)
+    }
+
     fn doc(&self, actor: &Ident) -> TokenStream {
         copied_doc(&self.attributes, actor, &self.name)
     }
@@ -89,6 +93,20 @@ pub(crate) fn selected(attributes: &[Attribute], names: &[&str]) -> TokenStream 
         .filter(|attribute| is_one_of(attribute, names))
         .map(ToTokens::to_token_stream)
         .collect()
+}
+
+/// Returns the attributes of a block or a method that also apply to the code generated from it: its
+/// `cfg`s, and the lints that it allows.
+///
+/// An `expect` becomes an `allow`, because the lint may not occur in the generated code.
+pub(crate) fn inherited(attributes: &[Attribute]) -> TokenStream {
+    let cfgs = selected(attributes, &["cfg"]);
+    let allowed = attributes
+        .iter()
+        .filter(|attribute| is_one_of(attribute, &["allow", "expect"]))
+        .filter_map(|attribute| attribute.meta.require_list().ok())
+        .map(|list| &list.tokens);
+    quote!(#cfgs #(#[allow(#allowed)])*)
 }
 
 /// Returns the text of a `doc` attribute.

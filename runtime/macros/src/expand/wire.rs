@@ -21,7 +21,7 @@ const REPLY: &str = "@";
 pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
     let Names {
         message,
-        cfgs,
+        inherited,
         runtime,
         ..
     } = &input.names;
@@ -42,7 +42,7 @@ pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
     // The anonymous constant keeps the two enums and the import out of the user's module. The
     // import is needed because the user's crate may not depend on serde.
     quote! {
-        #(#cfgs)*
+        #inherited
         #[allow(clippy::all, dead_code, unreachable_code, unused_imports, unused_variables)]
         const _: () = {
             use #cluster::__private::serde as __serde;
@@ -104,14 +104,14 @@ impl Parts {
     fn add(&mut self, method: &Method, names: &Names) {
         let runtime = &names.runtime;
         let variant = &method.variant;
-        let cfgs = method.attributes(&["cfg"]);
+        let inherited = method.inherited();
 
         // A `#[tell(local)]` message has no variant on the wire, so its arguments need no serde
         // traits and no other node can send it. An attempt to encode it fails.
         if method.is_local {
             let error = format!("`{}::{}` is marked `local`", names.actor, method.name);
             self.to_wire.extend(quote! {
-                #cfgs Self::#variant { .. } => {
+                #inherited Self::#variant { .. } => {
                     return ::core::result::Result::Err(__serde::ser::Error::custom(#error));
                 }
             });
@@ -134,16 +134,16 @@ impl Parts {
             .collect();
 
         self.borrowed.extend(quote! {
-            #cfgs #variant { #(#[serde(rename = #keys)] #fields: &'message #types,)* },
+            #inherited #variant { #(#[serde(rename = #keys)] #fields: &'message #types,)* },
         });
         self.owned.extend(quote! {
-            #cfgs #variant { #(#[serde(rename = #keys, #decoders)] #fields: #types,)* },
+            #inherited #variant { #(#[serde(rename = #keys, #decoders)] #fields: #types,)* },
         });
         self.to_wire.extend(quote! {
-            #cfgs Self::#variant { #(#positions: ref #fields,)* } => __Borrowed::#variant { #(#fields,)* },
+            #inherited Self::#variant { #(#positions: ref #fields,)* } => __Borrowed::#variant { #(#fields,)* },
         });
         self.from_wire.extend(quote! {
-            #cfgs __Owned::#variant { #(#fields,)* } => Self::#variant { #(#positions: #fields,)* },
+            #inherited __Owned::#variant { #(#fields,)* } => Self::#variant { #(#positions: #fields,)* },
         });
     }
 }
