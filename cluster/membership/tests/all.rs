@@ -4,6 +4,7 @@
 #![allow(clippy::disallowed_methods, reason = "tests spawn as programs do")]
 
 mod alone;
+mod driver;
 mod machines;
 mod members;
 mod metadata;

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use crate::agent::AgentStats;
+use crate::swim::wire::PacketError;
 
 /// Reports the reason once for each boot that finds no other member.
 #[derive(Debug)]
@@ -13,6 +14,9 @@ pub(super) struct Solitude {
     since: Option<(Duration, AgentStats)>,
     patience: Duration,
     has_seeds: bool,
+    /// The packets that this node has received from itself since the start of the search. They
+    /// count as refused, but only mean that a seed is another address of this node.
+    own_packets: u64,
     /// The most recent error from sending a datagram.
     pub(super) send_error: Option<String>,
 }
@@ -23,12 +27,19 @@ impl Solitude {
             since: Some((Duration::ZERO, AgentStats::default())),
             patience,
             has_seeds,
+            own_packets: 0,
             send_error: None,
         }
     }
 
     pub(super) fn begin(&mut self, now: Duration, stats: AgentStats) {
         self.since = Some((now, stats));
+        self.own_packets = 0;
+    }
+
+    /// Records the result of handling a packet.
+    pub(super) fn note_packet(&mut self, handled: Result<(), PacketError>) {
+        self.own_packets += u64::from(matches!(handled, Err(PacketError::FromMyself)));
     }
 
     /// Extends the deadline by the length of a pause, during which the process did not search.
@@ -60,11 +71,13 @@ impl Solitude {
     /// because the node has no seeds and only waits to be contacted.
     fn reason(&self, before: &AgentStats, now: &AgentStats) -> Option<String> {
         let refused = |count: fn(&AgentStats) -> u64| count(now) - count(before);
+        let unreadable =
+            refused(|stats| stats.refusals.malformed + stats.membership.packets_refused);
         let reason = if refused(|stats| stats.refusals.unauthentic) > 0 {
             "incoming datagrams were sealed with another key or secret, or for a cluster with another name"
         } else if let Some(error) = &self.send_error {
             return Some(format!("datagrams cannot be sent: {error}"));
-        } else if refused(|stats| stats.refusals.malformed + stats.membership.packets_refused) > 0 {
+        } else if unreadable > self.own_packets {
             "incoming datagrams are not understood: they have another version, only one end encrypts them, or they come from another program"
         } else if refused(|stats| stats.refusals.unproven + stats.refusals.replayed) > 0 {
             "datagrams arrive, but the responses to them do not: this node can read the others, but they do not accept its first key or secret (give all nodes a new one as their second before any uses it as its first), or a device on the path rewrites addresses or drops UDP"

@@ -73,7 +73,10 @@ impl<T: DatagramTransport> Driver<T> {
 
             // `run` replies to a leave only when the task stops and the port is free.
             Command::Leave(answer) => match self.machine.leave(now) {
-                Ok(()) => self.leaving.push(answer),
+                Ok(()) => {
+                    lock(&self.view).my_state = self.machine.state();
+                    self.leaving.push(answer);
+                }
                 // A second caller waits for the leave that is already in progress.
                 Err(_) if !self.leaving.is_empty() => self.leaving.push(answer),
                 Err(error) => drop(answer.send(Err(CallError::Refused(error)))),

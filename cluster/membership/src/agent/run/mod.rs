@@ -33,6 +33,8 @@ const BATCH: usize = 64;
 const BATCH_BEFORE_TIMERS: usize = 4096;
 /// The maximum size of a datagram.
 const DATAGRAM_BYTES_MAX: usize = 65_536;
+/// How long the transport is left alone after it has failed, so that the task does not spin.
+const RECEIVE_PAUSE: Duration = Duration::from_millis(20);
 /// How long to sleep when nothing is due.
 const IDLE: Duration = Duration::from_secs(3600);
 
@@ -56,6 +58,8 @@ pub(super) struct Driver<T> {
     conduct: Conduct,
     leaving: Vec<Answer>,
     ended: bool,
+    /// When to wait for datagrams again, after the transport has failed.
+    receives_again_at: Option<Instant>,
     stats: AgentStats,
     buffer: Vec<u8>,
 }
@@ -81,6 +85,7 @@ impl<T: DatagramTransport> Driver<T> {
             conduct,
             leaving: Vec::new(),
             ended: false,
+            receives_again_at: None,
             stats: AgentStats::default(),
             buffer: vec![0; DATAGRAM_BYTES_MAX],
         }
@@ -117,10 +122,9 @@ impl<T: DatagramTransport> Driver<T> {
                     // The last handle was dropped.
                     None => break,
                 },
-                readable = self.transport.readable() => match readable {
-                    Ok(()) => self.receive(BATCH),
-                    Err(_) => self.stats.receive_errors += 1,
-                },
+                readable = readable(&self.transport, self.receives_again_at) => {
+                    self.handle_readable(readable);
+                }
                 // This only wakes the loop. `run_timers` and `look_around` do the work.
                 () = tokio::time::sleep_until(due) => {}
             }
@@ -172,6 +176,20 @@ impl<T: DatagramTransport> Driver<T> {
         }
     }
 
+    /// Receives a batch of datagrams, and starts a pause if the transport yields only errors.
+    fn handle_readable(&mut self, readable: io::Result<()>) {
+        let errors_before = self.stats.receive_errors;
+        match readable {
+            Ok(()) => self.receive(BATCH),
+            Err(_) => self.stats.receive_errors += 1,
+        }
+
+        // Single errors are normal, because some systems report an undeliverable datagram that way.
+        let errors = self.stats.receive_errors - errors_before;
+        let has_failed = readable.is_err() || errors == BATCH as u64;
+        self.receives_again_at = has_failed.then(|| Instant::now() + RECEIVE_PAUSE);
+    }
+
     fn receive(&mut self, datagrams_max: usize) {
         for _ in 0..datagrams_max {
             let (length, from) = match self.transport.try_recv_from(&mut self.buffer) {
@@ -189,15 +207,17 @@ impl<T: DatagramTransport> Driver<T> {
     fn take_in(&mut self, from: SocketAddr, length: usize) {
         let now = self.clock.now();
         let datagram = &self.buffer[..length.min(self.buffer.len())];
-        // The state machine counts rejected packets, so its errors are ignored here.
+        // The state machine counts rejected packets, so its errors need no other handling.
         let Some(sessions) = &mut self.sessions else {
-            let _ = self.machine.handle_packet(now, from, datagram);
+            let handled = self.machine.handle_packet(now, from, datagram);
+            self.conduct.solitude.note_packet(handled);
             self.tell_notices();
             return;
         };
         let answers = match sessions.open(now, from, datagram) {
             Ok(Opened::Payload(payload)) => {
-                let _ = self.machine.handle_packet(now, from, &payload);
+                let handled = self.machine.handle_packet(now, from, &payload);
+                self.conduct.solitude.note_packet(handled);
                 self.flush_transmits();
                 self.tell_notices();
                 return;
@@ -280,10 +300,7 @@ impl<T: DatagramTransport> Driver<T> {
                     state.is_down() && *reason != DownReason::Left && !self.wants_to_rejoin();
             }
             Event::RejoinPossible => self.rejoin_if_wanted(),
-            Event::LeaveComplete => {
-                lock(&self.view).my_state = self.machine.state();
-                self.ended = true;
-            }
+            Event::LeaveComplete => self.ended = true,
             Event::Rejoined { id } => {
                 let mut view = lock(&self.view);
                 view.me = id.clone();
@@ -336,4 +353,15 @@ impl<T: DatagramTransport> Driver<T> {
             debug_assert!(rejoined.is_ok(), "it is down, and the boot is greater");
         }
     }
+}
+
+/// Waits until `not_before`, and then until a datagram may be available. Cancel safe.
+async fn readable(
+    transport: &impl DatagramTransport,
+    not_before: Option<Instant>,
+) -> io::Result<()> {
+    if let Some(at) = not_before {
+        tokio::time::sleep_until(at).await;
+    }
+    transport.readable().await
 }
