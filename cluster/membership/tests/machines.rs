@@ -11,6 +11,9 @@ use treewarden_membership::swim::{
 
 const SECOND: Duration = Duration::from_secs(1);
 const STEP: Duration = Duration::from_millis(10);
+const CONTACT: Duration = Duration::from_millis(1500);
+const LEFT: State = State::Down(DownReason::Left);
+const DOWN_BY_POLICY: State = State::Down(DownReason::Policy);
 
 fn addr(index: usize) -> SocketAddr {
     ([127, 0, 0, 1], index as u16).into()
@@ -23,17 +26,26 @@ struct Cluster {
     now: Duration,
     /// These members reach only each other.
     cut_off: Vec<usize>,
+    /// These members neither run nor receive packets.
+    stopped: Vec<usize>,
+    /// The configuration of new members, if it is not `Config::lan`.
+    config: Option<Config>,
+    /// The role of the members that vote, if not all do.
+    voting_role: Option<&'static str>,
 }
 
 impl Cluster {
     fn of(members: usize) -> Self {
-        let mut cluster = Self::default();
+        Self::default().with(members)
+    }
+
+    fn with(mut self, members: usize) -> Self {
         for index in 0..members {
-            cluster.add(&format!("node{index}"));
-            cluster.run(SECOND);
+            self.add(&format!("node{index}"));
+            self.run(SECOND);
         }
-        cluster.run(20 * SECOND);
-        cluster
+        self.run(20 * SECOND);
+        self
     }
 
     fn boot(&self) -> BootUid {
@@ -43,6 +55,16 @@ impl Cluster {
     /// Starts a process that joins through the first member, and returns its index.
     fn add(&mut self, name: &str) -> usize {
         let index = self.machines.len();
+        self.machines.push(self.process(index, name));
+        index
+    }
+
+    fn restart(&mut self, index: usize) {
+        self.machines[index] = self.process(index, &format!("node{index}"));
+        self.stopped.retain(|other| *other != index);
+    }
+
+    fn process(&self, index: usize, name: &str) -> Machine {
         let identity = Identity {
             id: NodeId {
                 name: NodeName::new(name).unwrap(),
@@ -51,12 +73,15 @@ impl Cluster {
             addr: addr(index),
             metadata: Metadata::default(),
         };
-        let policy = Box::new(KeepMajority::new(5 * SECOND));
-        let machine = Machine::new(self.now, Config::lan(), identity, policy, index as u64);
+        let mut policy = KeepMajority::new(5 * SECOND);
+        if let Some(role) = self.voting_role {
+            policy = policy.role(role);
+        }
+        let config = self.config.clone().unwrap_or_else(Config::lan);
+        let machine = Machine::new(self.now, config, identity, Box::new(policy), index as u64);
         let mut machine = machine.unwrap();
         machine.join(self.now, &[addr(0)]).unwrap();
-        self.machines.push(machine);
-        index
+        machine
     }
 
     fn run(&mut self, span: Duration) {
@@ -68,6 +93,9 @@ impl Cluster {
     }
 
     fn step(&mut self, index: usize) {
+        if self.stopped.contains(&index) {
+            return;
+        }
         let now = self.now;
         let boot = self.boot();
         let machine = &mut self.machines[index];
@@ -84,7 +112,8 @@ impl Cluster {
 
         while let Some(packet) = self.machines[index].poll_transmit() {
             let to = usize::from(packet.to.port());
-            if self.cut_off.contains(&index) == self.cut_off.contains(&to) {
+            let is_same_side = self.cut_off.contains(&index) == self.cut_off.contains(&to);
+            if is_same_side && !self.stopped.contains(&to) {
                 let handled = self.machines[to].handle_packet(now, addr(index), &packet.bytes);
                 handled.unwrap();
             }
@@ -106,6 +135,28 @@ impl Cluster {
     fn heal(&mut self) {
         self.cut_off.clear();
         self.run(60 * SECOND);
+    }
+
+    /// Returns the state of the member `index` in the view of `observer`.
+    fn seen_by(&self, observer: usize, index: usize) -> State {
+        let name = &self.machines[index].id().name;
+        self.machines[observer].member(name).unwrap().state
+    }
+
+    fn change_metadata(&mut self, index: usize, change: impl FnOnce(&mut Metadata)) {
+        let machine = &mut self.machines[index];
+        let mut metadata = machine.record().metadata.clone();
+        change(&mut metadata);
+        machine.set_metadata(self.now, metadata).unwrap();
+    }
+
+    /// Checks the contact as a singleton's holder does, and returns whether it never failed.
+    fn stays_in_touch(&mut self, index: usize, seconds: u32) -> bool {
+        let failures = (0..4 * seconds).filter(|_| {
+            self.run(CONTACT / 6);
+            !self.machines[index].is_in_touch(self.now, CONTACT)
+        });
+        failures.count() == 0
     }
 
     fn is_in_touch(&mut self, index: usize) -> bool {
@@ -172,6 +223,204 @@ fn joiner_learns_the_epoch_of_a_member_that_has_left() {
     let joiner = cluster.add("joiner");
     cluster.run(10 * SECOND);
     assert_eq!(cluster.machines[joiner].epoch_seen(), 77);
+}
+
+#[test]
+fn leave_is_repeated_until_the_linger_ends() {
+    let mut cluster = Cluster::of(5);
+    cluster.cut_off = vec![4];
+    cluster.machines[4].leave(cluster.now).unwrap();
+    cluster.run(SECOND * 7 / 10);
+    cluster.heal();
+    assert_eq!(cluster.seen_by(0, 4), LEFT);
+}
+
+#[test]
+fn member_that_knows_only_its_seed_tells_it_of_the_leave() {
+    let mut cluster = Cluster::of(1);
+    let joiner = cluster.add("joiner");
+
+    // The seed receives the first ping, and its response is lost.
+    cluster.step(joiner);
+    while cluster.machines[0].poll_transmit().is_some() {}
+    assert_eq!(cluster.seen_by(0, joiner), State::Alive);
+
+    cluster.leave(joiner);
+    assert_eq!(cluster.seen_by(0, joiner), LEFT);
+}
+
+#[test]
+fn verdict_of_an_operator_overrides_that_of_the_own_policy() {
+    let mut cluster = Cluster::of(3);
+    cluster.cut_off = vec![2];
+    let name = cluster.machines[2].id().name.clone();
+    cluster.machines[0].down(cluster.now, &name).unwrap();
+    cluster.cut_off_until_down(2);
+    cluster.heal();
+    let state = cluster.machines[2].state();
+    assert_eq!(state, State::Down(DownReason::Operator));
+}
+
+#[test]
+fn members_that_crashed_long_ago_do_not_delay_a_rejoin() {
+    let mut cluster = Cluster::of(3);
+    for number in 0..100 {
+        let worker = cluster.add(&format!("worker{number}"));
+        cluster.run(SECOND);
+        cluster.stopped.push(worker);
+        let name = cluster.machines[worker].id().name.clone();
+        cluster.machines[0].down(cluster.now, &name).unwrap();
+    }
+
+    // The pause between the rounds keeps flap damping from delaying the rejoin.
+    for _ in 0..3 {
+        cluster.run(60 * SECOND);
+        cluster.cut_off_until_down(2);
+        cluster.cut_off.clear();
+        cluster.run(10 * SECOND);
+        assert_eq!(cluster.machines[2].state(), State::Alive);
+    }
+}
+
+#[test]
+fn departed_members_make_room_for_a_joiner() {
+    let mut config = Config::lan();
+    config.members_max = 4;
+    let cluster = Cluster {
+        config: Some(config),
+        ..Cluster::default()
+    };
+    let mut cluster = cluster.with(5);
+    (2..5).for_each(|index| cluster.leave(index));
+
+    let joiner = cluster.add("joiner");
+    cluster.run(20 * SECOND);
+    for index in [0, 1, joiner] {
+        assert_eq!(cluster.machines[index].live_count(), 3);
+        assert!(cluster.machines[index].members().count() <= 4);
+    }
+}
+
+#[test]
+fn restart_on_the_losing_side_forms_no_second_cluster() {
+    let mut cluster = Cluster::of(5);
+    cluster.cut_off = vec![3, 4];
+    cluster.run(120 * SECOND);
+    cluster.restart(4);
+    cluster.run(60 * SECOND);
+    assert_eq!(cluster.machines[3].state(), DOWN_BY_POLICY);
+    assert_eq!(cluster.machines[4].live_count(), 1);
+
+    cluster.heal();
+    assert_eq!(cluster.machines[3].live_count(), 5);
+}
+
+#[test]
+fn restarted_process_completes_a_majority_for_a_rejoin() {
+    let mut cluster = Cluster::of(5);
+    cluster.stopped = vec![0, 1, 2];
+    cluster.run(120 * SECOND);
+    assert_eq!(cluster.machines[3].state(), DOWN_BY_POLICY);
+
+    cluster.restart(2);
+    cluster.run(60 * SECOND);
+    for index in 2..5 {
+        assert_eq!(cluster.machines[index].live_count(), 3);
+        assert!(cluster.is_in_touch(index));
+    }
+}
+
+#[test]
+fn member_is_in_touch_with_a_smaller_cluster_of_new_boots() {
+    let mut cluster = Cluster::of(7);
+    cluster.cut_off_until_down(6);
+    (2..6).for_each(|index| cluster.leave(index));
+    for index in 0..2 {
+        cluster.restart(index);
+        cluster.run(20 * SECOND);
+    }
+    cluster.heal();
+    assert_eq!(cluster.machines[6].live_count(), 3);
+    assert!(cluster.is_in_touch(6));
+}
+
+#[test]
+fn vote_completes_while_metadata_keeps_changing() {
+    // Only two of these records fit into a packet, so the views never become equal.
+    let mut cluster = Cluster::of(16);
+    cluster.stopped = vec![15];
+    for round in 0..300 {
+        for index in 0..15 {
+            cluster.change_metadata(index, |metadata| {
+                metadata.health_percent = (round % 100) as u8;
+                for key in ["a", "b"] {
+                    metadata.values.insert(key.into(), "x".repeat(230));
+                }
+            });
+        }
+        cluster.run(SECOND / 10);
+    }
+    assert_eq!(cluster.seen_by(0, 15), DOWN_BY_POLICY);
+}
+
+#[test]
+fn member_stays_in_touch_when_a_minority_crashes() {
+    for delay in 0..20 {
+        let mut cluster = Cluster::of(9);
+        cluster.run(SECOND / 7 * delay);
+        cluster.stays_in_touch(0, 2);
+        cluster.stopped = vec![5, 6, 7, 8];
+        assert!(cluster.stays_in_touch(0, 15), "delay {delay}");
+    }
+}
+
+#[test]
+fn responses_from_before_a_long_pause_are_no_contact() {
+    let mut cluster = Cluster::of(3);
+    cluster.stays_in_touch(0, 2);
+    cluster.run(SECOND / 4);
+    cluster.stopped = vec![0];
+    cluster.run(60 * SECOND);
+    assert!(!cluster.machines[0].is_in_touch(cluster.now, CONTACT));
+}
+
+#[test]
+fn new_role_ends_an_undecided_vote() {
+    let cluster = Cluster {
+        voting_role: Some("voter"),
+        ..Cluster::default()
+    };
+    let mut cluster = cluster.with(3);
+    let promote = |metadata: &mut Metadata| metadata.roles.push("voter".into());
+    cluster.change_metadata(0, promote);
+    cluster.change_metadata(2, promote);
+    cluster.run(5 * SECOND);
+    cluster.stopped = vec![2];
+    cluster.run(60 * SECOND);
+    assert_eq!(cluster.seen_by(0, 2), State::Unreachable);
+
+    cluster.change_metadata(1, promote);
+    cluster.run(10 * SECOND);
+    assert_eq!(cluster.seen_by(0, 2), DOWN_BY_POLICY);
+}
+
+#[test]
+fn full_record_stays_readable_after_many_epochs() {
+    let mut cluster = Cluster::of(1);
+    let now = cluster.now;
+    let mut metadata = Metadata::default();
+    metadata.values.insert("a".into(), "x".repeat(250));
+    let is_full = (0..255).rev().any(|length| {
+        metadata.values.insert("b".into(), "x".repeat(length));
+        let outcome = cluster.machines[0].set_metadata(now, metadata.clone());
+        outcome.is_ok()
+    });
+    assert!(is_full);
+    (1..200).for_each(|epoch| cluster.machines[0].note_epoch(now, epoch));
+
+    let joiner = cluster.add("joiner");
+    cluster.run(5 * SECOND);
+    assert_eq!(cluster.seen_by(joiner, 0), State::Alive);
 }
 
 fn sessions(boot: u64) -> SecureSessions {

@@ -255,6 +255,22 @@ fn a_leave_is_known_to_all_without_suspicion() {
 }
 
 #[test]
+fn last_member_learns_of_all_leaves_of_a_scale_down() {
+    for seed in 0..soak(40, 200) {
+        let mut world = formed(10, seed);
+        world.commit(Fault::Loss(0.1));
+        for node in 1..10 {
+            world.commit(Fault::Leave(node));
+            run_for(&mut world, MS);
+        }
+        run_for(&mut world, SECOND);
+        let machine = world.processes[0].machine.as_ref().unwrap();
+        let missed = machine.members().find(|row| !row.state.is_down());
+        assert!(missed.is_none(), "seed {seed}: {missed:?}");
+    }
+}
+
+#[test]
 fn the_minority_of_a_partition_goes_down_and_rejoins_when_it_heals() {
     for seed in 0..soak(4, 20) {
         let mut world = formed(5, seed);

@@ -103,7 +103,7 @@ pub enum Undecided {
 /// A policy that decides about unreachable members.
 pub trait PartitionPolicy: Debug + Send {
     /// Returns the verdict for a view. It is called again after each wait and each change of the
-    /// view.
+    /// members, their reachability or their roles.
     fn decide(&self, view: &View) -> Verdict;
 
     /// Returns whether the policy can return [`Verdict::AskLease`]. If so, an agent does not start

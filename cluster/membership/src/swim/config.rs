@@ -95,13 +95,15 @@ pub struct Config {
     /// A timer that fires later than this indicates that the process was paused. A value
     /// below 10 ms is treated as 10 ms.
     pub pause_threshold: Duration,
-    /// How long a departed member is remembered.
+    /// How long a member that has left or was replaced is remembered. A member that was declared
+    /// down may be behind a partition, so it is remembered until the table is crowded.
     pub tombstone_for: Duration,
     /// How long a leaving member keeps running to gossip its leave.
     pub leave_linger: Duration,
     /// The maximum size of a packet in bytes.
     pub packet_bytes_max: usize,
-    /// The maximum number of members in the table. Further members are rejected.
+    /// The maximum number of members in the table. If it is full, a joiner takes the row of the
+    /// member that has been down the longest, and is rejected if there is none.
     pub members_max: usize,
     /// The newest protocol [version](super::wire) that this member reads and writes, from
     /// [`VERSION_MIN`] to [`VERSION_MAX`], which is the default.

@@ -62,7 +62,8 @@ pub(super) struct Member {
     pub(super) unknown: Box<[u8]>,
     /// Present exactly while the claim is `Suspect`.
     pub(super) suspicion: Option<Box<Suspicion>>,
-    /// When this boot last sent a packet whose fingerprint matched the local view, by arrival time.
+    /// When this boot last sent a packet whose fingerprint or roster matched the local view, by
+    /// arrival time.
     pub(super) agreed_at: Option<Moment>,
     /// When the most recent ping that this boot has answered was sent.
     pub(super) answered_at: Option<Moment>,
@@ -118,6 +119,14 @@ impl Member {
             Group::Down => 0,
         }
     }
+
+    fn roster_digest(&self) -> u64 {
+        match group_of(&self.claim) {
+            Group::Live => roster_digest(&self.id, self.incarnation, false, &self.record),
+            Group::Unreachable => roster_digest(&self.id, self.incarnation, true, &self.record),
+            Group::Down => 0,
+        }
+    }
 }
 
 /// Computes FNV-1a with a final mix. All members must compute the same buckets and digests from it.
@@ -142,6 +151,19 @@ pub(super) fn row_digest(
     mix(word ^ record_version.rotate_left(32))
 }
 
+/// Returns the fingerprint of a row for the vote of a partition policy. Of the record, it covers
+/// only the roles.
+pub(super) fn roster_digest(
+    id: &NodeId,
+    incarnation: u64,
+    unreachable: bool,
+    record: &Record,
+) -> u64 {
+    let roles = record.metadata.roles.iter();
+    let roles = roles.fold(0, |sum, role| mix(sum ^ hash_bytes(role.as_bytes())));
+    row_digest(id, incarnation, unreachable, roles)
+}
+
 /// Returns the anti-entropy bucket of a name.
 pub(super) fn bucket_of(name: &NodeName) -> usize {
     hash_bytes(name.as_str().as_bytes()) as usize % BUCKETS
@@ -156,6 +178,8 @@ pub(super) struct Table {
     hasher: RandomState,
     groups: [Vec<RowIndex>; 3],
     buckets: [u64; BUCKETS],
+    /// The XOR of the [`roster_digest`] of all rows.
+    roster: u64,
 }
 
 impl Table {
@@ -167,6 +191,7 @@ impl Table {
             hasher: RandomState::new(),
             groups: Default::default(),
             buckets: [0; BUCKETS],
+            roster: 0,
         }
     }
 
@@ -225,6 +250,10 @@ impl Table {
         &self.buckets
     }
 
+    pub(super) fn roster(&self) -> u64 {
+        self.roster
+    }
+
     /// Inserts a row. The name must not have one yet.
     pub(super) fn insert(
         &mut self,
@@ -262,6 +291,7 @@ impl Table {
 
         // A bucket is the XOR of its rows' digests, so it does not depend on their order.
         self.buckets[bucket_of(&update.name)] ^= member.digest();
+        self.roster ^= member.roster_digest();
         self.rows[slot.index()] = Some(member);
 
         // The index stores only slots, so it reads the names from the rows when it grows.
@@ -333,9 +363,11 @@ impl Table {
         };
         let bucket = bucket_of(&member.id.name);
         let digest_before = member.digest();
+        let roster_before = member.roster_digest();
         let group_before = group_of(&member.claim);
         change(member);
         self.buckets[bucket] ^= digest_before ^ member.digest();
+        self.roster ^= roster_before ^ member.roster_digest();
         let group = group_of(&member.claim);
         if group != group_before {
             self.leave_group(slot, group_before);
@@ -367,6 +399,7 @@ impl Table {
         let name = member.id.name.clone();
         let digest = member.digest();
         let group = group_of(&member.claim);
+        self.roster ^= member.roster_digest();
         self.leave_group(slot, group);
         self.buckets[bucket_of(&name)] ^= digest;
         let hash = self.hasher.hash_one(&name);
@@ -498,5 +531,15 @@ mod tests {
         other.set_record(slot, record(1));
         other.set_claim(slot, 3, Claim::Alive, now);
         assert_eq!(total(&one), total(&other));
+        assert_eq!(one.roster(), other.roster());
+
+        other.set_record(slot, record(2));
+        assert_ne!(total(&one), total(&other));
+        assert_eq!(one.roster(), other.roster());
+
+        let mut with_role = Record::clone(&record(3));
+        with_role.metadata.roles.push("voter".into());
+        other.set_record(slot, with_role.into());
+        assert_ne!(one.roster(), other.roster());
     }
 }

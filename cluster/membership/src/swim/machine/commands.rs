@@ -163,9 +163,7 @@ impl Machine {
         self.relays.clear();
 
         // The leave frees this member's names and singletons, so the next gossip round starts now.
-        self.broadcasts.add(Subject::Myself, false);
-        self.gossiped_at = None;
-        self.arm_gossip();
+        self.timers.set(Timer::Gossip, self.now);
 
         let linger = if self.table.group(Group::Live).is_empty() {
             Duration::ZERO
@@ -224,8 +222,7 @@ impl Machine {
 
     fn publish_epoch(&mut self) {
         if matches!(self.life, Life::Up) {
-            let same = self.replace_record(self.record.metadata.clone());
-            debug_assert!(same.is_ok(), "the metadata was in bounds before");
+            self.refresh_singletons();
         }
     }
 
@@ -241,14 +238,31 @@ impl Machine {
     pub(crate) fn set_candidacies(&mut self, now: Duration, candidacies: Vec<Candidacy>) {
         self.observe(now);
         self.candidacies = Some(candidacies);
+
+        // A successor may be waiting for this change, so the next gossip round starts now.
+        self.gossiped_at = None;
+        self.refresh_singletons();
+    }
+
+    /// Updates the epoch and the candidacies in this member's record.
+    ///
+    /// A record in which they do not change keeps its version. A record that is too full for them
+    /// would otherwise exceed its limit when the version needs another byte.
+    fn refresh_singletons(&mut self) {
         let mut record = Record::clone(&self.record);
         record.version += 1;
         self.append_singletons(&mut record);
-        self.record = Arc::new(record);
+        if record.unknown != self.record.unknown {
+            self.publish_record(record);
+        }
+    }
 
+    fn publish_record(&mut self, record: Record) {
+        if record.metadata.roles != self.record.metadata.roles {
+            self.side_changed();
+        }
+        self.record = Arc::new(record);
         if matches!(self.life, Life::Up) {
-            // A successor may be waiting for this change, so the next gossip round starts now.
-            self.gossiped_at = None;
             self.sync.view_changed(self.now);
             self.broadcast(Subject::Myself, true);
         }
@@ -277,10 +291,7 @@ impl Machine {
         };
         check_record(&record)?;
         self.append_singletons(&mut record);
-
-        self.record = Arc::new(record);
-        self.sync.view_changed(self.now);
-        self.broadcast(Subject::Myself, true);
+        self.publish_record(record);
         Ok(())
     }
 
@@ -330,8 +341,10 @@ impl Machine {
         }
         let electorate = downed.electorate;
         let through = downed.reached_through();
+        let sponsor = downed.sponsor.clone();
         self.lives.begin(self.now);
         self.begin_boot(boot, electorate, through);
+        self.former_view.boots.extend(sponsor);
         Ok(())
     }
 

@@ -4,6 +4,9 @@
 //! retried forever, so that a partition heals however long it lasted. The live members share this
 //! work, so each one's rate falls as their number grows. A member that was itself declared down
 //! uses the same addresses to [rejoin](super::rejoin).
+//!
+//! The addresses of members that are down accumulate, and most of them never respond again. They
+//! are therefore drawn separately, so that they do not delay the attempts at the other addresses.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -41,6 +44,22 @@ pub(super) struct Contacts {
     has_new_seeds: bool,
 }
 
+/// An address to try, and the row of the member that is known there.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Candidate {
+    pub(super) addr: SocketAddr,
+    pub(super) slot: Option<RowIndex>,
+}
+
+/// The addresses to try, without duplicates.
+#[derive(Debug)]
+pub(super) struct Candidates {
+    /// The seeds, and members that are not down.
+    pub(super) recent: Vec<Candidate>,
+    /// Members that are down, and those that only an earlier boot knew.
+    old: Vec<Candidate>,
+}
+
 impl Contacts {
     pub(super) fn add(&mut self, addresses: &[SocketAddr]) {
         self.has_new_seeds = true;
@@ -54,10 +73,8 @@ impl Contacts {
         remember(&mut self.resolved, addresses);
     }
 
-    fn all(&self) -> impl Iterator<Item = &SocketAddr> {
-        [&self.said, &self.resolved, &self.former]
-            .into_iter()
-            .flatten()
+    fn seeds(&self) -> impl Iterator<Item = &SocketAddr> {
+        self.said.iter().chain(&self.resolved)
     }
 
     /// Records a contact with another member, and returns whether it is the first.
@@ -103,14 +120,11 @@ impl Machine {
             // partition goes down, and the cluster may not serve until the sides meet again, so
             // unreachable members are tried more often.
             (_, live) if self.policy.is_advisory() => {
-                for _ in 0..BURST_ALONE {
-                    self.try_one_by_chance(live, &[Group::Unreachable]);
-                }
-                self.try_one_by_chance(live, &[Group::Down]);
+                self.try_the_lost(live, BURST_ALONE);
                 self.config.probe_interval.min(self.config.contact_interval)
             }
             (_, live) => {
-                self.try_one_by_chance(live, &[Group::Unreachable, Group::Down]);
+                self.try_the_lost(live, 1);
                 self.config.contact_interval
             }
         };
@@ -119,31 +133,43 @@ impl Machine {
             .set(Timer::Contact, self.now + interval + jitter);
     }
 
-    /// Tries random addresses in any state, because the table is stale outside the cluster.
+    /// Tries up to `attempts` recent addresses, and as many old ones. Live members are included,
+    /// because the table is stale outside the cluster.
     pub(super) fn try_some(&mut self, attempts: usize) {
-        let mut all = self.addresses(&[Group::Live, Group::Unreachable, Group::Down]);
-        for _ in 0..attempts.min(all.len()) {
-            let (addr, slot) = all.swap_remove(self.rng.below(all.len()));
-            self.introduce_to(addr, slot);
+        let Candidates { recent, old } = self.candidates(&[Group::Live, Group::Unreachable]);
+        for mut candidates in [recent, old] {
+            for _ in 0..attempts.min(candidates.len()) {
+                let drawn = candidates.swap_remove(self.rng.below(candidates.len()));
+                self.introduce_to(drawn.addr, drawn.slot);
+            }
         }
+    }
+
+    /// Tries up to `attempts` recent addresses and one old one, as one of `live` members that share
+    /// this work.
+    fn try_the_lost(&mut self, live: usize, attempts: usize) {
+        let mut candidates = self.candidates(&[Group::Unreachable]);
+        for _ in 0..attempts {
+            self.try_one_by_chance(live, &mut candidates.recent);
+        }
+        self.try_one_by_chance(live, &mut candidates.old);
     }
 
     /// Tries at most one address at which no live member is known.
     ///
     /// If few of many members are lost, only the drawn address is compared with the live members.
     /// That keeps this method cheap in large clusters.
-    fn try_one_by_chance(&mut self, live: usize, groups: &[Group]) {
-        let mut candidates = self.addresses(groups);
+    fn try_one_by_chance(&mut self, live: usize, candidates: &mut Vec<Candidate>) {
         let probability = |count: usize| ATTEMPTS_TOGETHER * count as f64 / live as f64;
         let many = probability(candidates.len()) >= 1.0;
         if many {
             let taken: BTreeSet<SocketAddr> = self.live_addresses().collect();
-            candidates.retain(|(addr, _)| !taken.contains(addr));
+            candidates.retain(|candidate| !taken.contains(&candidate.addr));
         }
         if candidates.is_empty() || !self.rng.chance(probability(candidates.len())) {
             return;
         }
-        let (addr, slot) = candidates[self.rng.below(candidates.len())];
+        let Candidate { addr, slot } = candidates[self.rng.below(candidates.len())];
         if many || !self.live_addresses().any(|taken| taken == addr) {
             self.introduce_to(addr, slot);
         }
@@ -154,27 +180,32 @@ impl Machine {
         live.filter_map(|slot| Some(self.table.get(*slot)?.record.addr))
     }
 
-    /// Returns the addresses of the members in `groups` and of the seeds, without duplicates.
-    /// Members that have left are skipped.
-    fn addresses(&self, groups: &[Group]) -> Vec<(SocketAddr, Option<RowIndex>)> {
-        let mut seen: BTreeSet<SocketAddr> = BTreeSet::from([self.record.addr]);
-        let mut found = Vec::new();
-        for slot in groups.iter().flat_map(|group| self.table.group(*group)) {
-            let Some(member) = self.table.get(*slot) else {
-                continue;
-            };
-            let departed = matches!(member.state(), State::Down(DownReason::Left));
-            if !departed && seen.insert(member.record.addr) {
-                found.push((member.record.addr, Some(*slot)));
-            }
-        }
-        let seeds = self.contacts.all();
-        found.extend(
-            seeds
-                .filter(|addr| seen.insert(**addr))
-                .map(|addr| (*addr, None)),
-        );
-        found
+    /// Returns the addresses of the members in `groups`, of those that are down, and of the
+    /// contacts. Members that have left are skipped.
+    pub(super) fn candidates(&self, groups: &[Group]) -> Candidates {
+        let groups = groups.iter().chain([&Group::Down]);
+        let rows = groups.flat_map(|group| self.table.group(*group));
+        let members = rows.filter_map(|slot| {
+            let member = self.table.get(*slot)?;
+            (member.state() != State::Down(DownReason::Left)).then_some(Candidate {
+                addr: member.record.addr,
+                slot: Some(*slot),
+            })
+        });
+        let contacts = self.contacts.seeds().chain(&self.contacts.former);
+        let contacts = contacts.map(|&addr| Candidate { addr, slot: None });
+
+        let seeds: BTreeSet<&SocketAddr> = self.contacts.seeds().collect();
+        let is_recent = |candidate: &Candidate| {
+            let member = candidate.slot.and_then(|slot| self.table.get(slot));
+            seeds.contains(&candidate.addr) || member.is_some_and(|row| !row.state().is_down())
+        };
+        let mut seen = BTreeSet::from([self.record.addr]);
+        let (recent, old) = members
+            .chain(contacts)
+            .filter(|candidate| seen.insert(candidate.addr))
+            .partition(is_recent);
+        Candidates { recent, old }
     }
 
     /// Pings an address, and requests the receiver's record. Includes this member's record unless
@@ -194,8 +225,8 @@ impl Machine {
     }
 
     /// Removes the rows of members that have left or were replaced, and of other down members if
-    /// the table is crowded. A row stays for at least `tombstone_for`, so that late updates cannot
-    /// revive its member.
+    /// the table is crowded. A row stays for `tombstone_for`, so that late updates cannot revive
+    /// its member.
     fn forget_the_departed(&mut self) {
         let now = self.now;
         let has_expired = |since: Duration| since + self.config.tombstone_for <= now;
@@ -220,20 +251,37 @@ impl Machine {
             .collect();
 
         for slot in forgotten {
-            if let Some(member) = self.table.get(slot) {
-                self.events.push_back(Event::MemberForgotten {
-                    id: member.id.clone(),
-                });
-            }
-
-            // The table reuses the slot for another member, so no queue may still refer to it. The
-            // suspicion timer was removed when the member went down. The relays and the
-            // anti-entropy state contain no slots.
-            self.table.forget(slot);
-            self.probes.remove(slot);
-            self.broadcasts
-                .remove(crate::swim::broadcasts::Subject::Member(slot));
+            self.forget(slot);
         }
+    }
+
+    /// Removes the row of the member that has been down the longest, to make room for a joiner.
+    /// Returns `false` if no member is down.
+    pub(super) fn forget_oldest_tombstone(&mut self) -> bool {
+        let tombstones = self.table.group(Group::Down).iter().copied();
+        let since = |slot: &RowIndex| self.table.get(*slot).map(|member| member.since);
+        let Some(oldest) = tombstones.min_by_key(since) else {
+            return false;
+        };
+        self.forget(oldest);
+        true
+    }
+
+    /// Removes the row of a member that is down.
+    fn forget(&mut self, slot: RowIndex) {
+        if let Some(member) = self.table.get(slot) {
+            self.events.push_back(Event::MemberForgotten {
+                id: member.id.clone(),
+            });
+        }
+
+        // The table reuses the slot for another member, so no queue may still refer to it. The
+        // suspicion timer was removed when the member went down. The relays and the anti-entropy
+        // state contain no slots.
+        self.table.forget(slot);
+        self.probes.remove(slot);
+        self.broadcasts
+            .remove(crate::swim::broadcasts::Subject::Member(slot));
     }
 
     /// Saves the addresses of all known members for the next boot.

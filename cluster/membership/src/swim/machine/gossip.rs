@@ -8,12 +8,15 @@ use crate::swim::claim::State;
 use crate::swim::event::Transmit;
 use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
-use crate::swim::wire::{Body, Header, PacketWriter, Phase, Versions};
+use crate::swim::wire::{Body, Header, PacketWriter, Phase, Standing, Versions};
 
 /// A packet counts as full after this many updates did not fit.
 const MISFITS_MAX: usize = 3;
 /// A lower bound on the encoded size of an update.
 const UPDATE_BYTES_LEAST: usize = 12;
+/// The number of members that a leaving member informs in each gossip round. It cannot rely on
+/// them to pass the update on, because they may be leaving too.
+const LEAVE_FANOUT: usize = 32;
 
 /// Options for a packet, in addition to its body.
 #[derive(Clone, Copy, Debug, Default)]
@@ -65,6 +68,22 @@ impl Machine {
         }
     }
 
+    /// Returns the standing that is appended to `body`.
+    fn standing(&self, body: &Body) -> Option<Standing> {
+        // The bodies of anti-entropy leave no spare room beside the largest record.
+        let is_large = matches!(body, Body::SyncRequest { .. } | Body::SyncReply { .. });
+        let is_pinned = self.config.versions() == Versions::FIRST;
+        if is_large || is_pinned || !matches!(self.life, Life::Up) {
+            return None;
+        }
+
+        let knows_too_few = self.table.len() == 0 || self.live_count() * 2 <= self.former_view.size;
+        Some(Standing {
+            is_provisional: knows_too_few && !self.policy.is_advisory(),
+            roster: (self.unreachable_count() > 0).then(|| self.roster()),
+        })
+    }
+
     /// Sends a packet with as many updates as fit.
     ///
     /// A suspicion of the receiver goes first (Lifeguard's buddy system), so that a suspected
@@ -95,9 +114,10 @@ impl Machine {
             Some(theirs) => self.config.versions().to_speak_with(theirs),
             None => self.version_for(to, receiver),
         };
-        let mut packet = PacketWriter::new(
+        let mut packet = PacketWriter::with_standing(
             &self.header(version, extras.introduce),
             body,
+            self.standing(body),
             self.config.packet_bytes_max,
         );
 
@@ -118,17 +138,14 @@ impl Machine {
             }
         }
 
-        // The record goes before the gossip, which takes all the remaining space.
-        if extras.own_record {
-            packet.push(&self.own_update(true));
+        // The record goes before the gossip, which takes all the remaining space. A member that is
+        // leaving or down announces that in every packet.
+        if extras.own_record || !matches!(self.life, Life::Up) {
+            packet.push(&self.own_update(extras.own_record));
         }
-        if self.takes_part() {
-            if !is_receiver_down {
-                self.fill(&mut packet);
-                self.fill_with_notices(&mut packet);
-            }
-        } else {
-            packet.push(&self.own_update(false)); // Announce that this member is down.
+        if self.takes_part() && !is_receiver_down {
+            self.fill(&mut packet);
+            self.fill_with_notices(&mut packet);
         }
         packet
     }
@@ -200,6 +217,9 @@ impl Machine {
 
     /// Runs one gossip round, which sends the queued updates to a few random members.
     pub(super) fn gossip(&mut self) {
+        if matches!(self.life, Life::Leaving) {
+            return self.announce_leave();
+        }
         if self.table.group(Group::Live).is_empty() {
             return; // The first member to join queues an update, which sets the timer again.
         }
@@ -213,6 +233,29 @@ impl Machine {
             }
         }
         self.arm_gossip();
+    }
+
+    /// Runs the gossip round of a leaving member, which repeats until the leave is complete.
+    fn announce_leave(&mut self) {
+        self.gossiped_at = Some(self.now);
+        self.timers
+            .set(Timer::Gossip, self.now + self.config.gossip_interval);
+
+        // A seed or an unreachable member may still count this member as alive.
+        if self.table.group(Group::Live).is_empty() {
+            let mut contacts = self.candidates(&[Group::Unreachable]).recent;
+            self.rng.shuffle(&mut contacts);
+            for contact in contacts.into_iter().take(LEAVE_FANOUT) {
+                self.send_gossip(contact.addr, contact.slot);
+            }
+            return;
+        }
+
+        for slot in self.choose_live(self.config.gossip_fanout.max(LEAVE_FANOUT), None) {
+            if let Some(addr) = self.table.get(slot).map(|member| member.record.addr) {
+                self.send_gossip(addr, Some(slot));
+            }
+        }
     }
 
     /// Sends a gossip packet to one receiver.

@@ -45,8 +45,14 @@ impl Machine {
             return;
         };
         if self.table.len() >= self.config.members_max {
-            self.stats.members_refused += 1;
-            return;
+            // One tombstone is not worth more than another.
+            if update.claim.state().is_down() {
+                return;
+            }
+            if !self.forget_oldest_tombstone() {
+                self.stats.members_refused += 1;
+                return;
+            }
         }
         let slot = self.table.insert(update, record, self.now);
         self.greet(slot, update);
@@ -128,9 +134,13 @@ impl Machine {
         if let Some(record) = &update.record
             && record.version > member.record.version
         {
+            let has_other_roles = record.metadata.roles != member.record.metadata.roles;
             member.unknown = update.unknown.clone();
             self.table.set_record(slot, record.clone());
             self.record_changed(slot);
+            if has_other_roles {
+                self.side_changed();
+            }
         }
 
         let Some(member) = self.table.get_mut(slot) else {
@@ -291,9 +301,9 @@ impl Machine {
         }
     }
 
-    /// Consults a waiting policy again, because a member has joined or left this side. The delay
-    /// lets one call cover many such changes.
-    fn side_changed(&mut self) {
+    /// Consults a waiting policy again, because a member has joined or left this side, or has
+    /// changed its roles. The delay lets one call cover many such changes.
+    pub(super) fn side_changed(&mut self) {
         if self.table.group(Group::Unreachable).is_empty() {
             return;
         }

@@ -41,7 +41,7 @@ pub use commands::CommandError;
 pub use commands::check_record;
 use contact::Contacts;
 use probing::{Probes, Relay};
-use quorum_contact::{FormerView, Questions};
+use quorum_contact::{FormerView, Pause, Questions};
 use rejoin::{Downed, Lives};
 use streams::Conversation;
 use sync::AntiEntropy;
@@ -65,6 +65,7 @@ pub struct Machine {
     clock: RunningClock,
     /// The running time (excluding pauses) of the current call.
     now: Duration,
+    last_pause: Option<Pause>,
 
     id: NodeId,
     incarnation: u64,
@@ -142,6 +143,7 @@ impl Machine {
         Ok(Self {
             clock: RunningClock::default(),
             now,
+            last_pause: None,
             id: identity.id,
             incarnation: 0,
             record: record.into(),
@@ -307,6 +309,10 @@ impl Machine {
                 .observe(now, self.next_due(), self.config.pause_threshold, grace);
         self.now = running;
         if let Some(late) = late {
+            self.last_pause = Some(Pause {
+                at: running,
+                length: late,
+            });
             self.health.note(Sign::Paused);
             self.stats.pauses += 1;
             self.events.push_back(Event::Paused { late });

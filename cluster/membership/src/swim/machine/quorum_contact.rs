@@ -22,8 +22,9 @@ use crate::swim::wire::Body;
 const ENOUGH: usize = 4;
 /// The maximum number of sent pings that are remembered.
 const QUESTIONS_MAX: usize = 256;
-/// The number of members that are pinged for each missing response.
-const ASKED_FOR_EACH: usize = 2;
+/// The number of members that are pinged if responses are missing. In a cluster that needs a
+/// majority, these are all the others, so that a crashed minority cannot take up the attempts.
+const ASKED_AT_ONCE: usize = 2 * ENOUGH;
 
 /// The pings that may still be answered, and when they were sent.
 #[derive(Debug, Default)]
@@ -54,11 +55,27 @@ impl Questions {
 pub(super) struct FormerView {
     /// The number of its members, or 0 once it no longer applies.
     pub(super) size: usize,
-    /// The boots of the other members.
+    /// The boots of the other members, and of the quorate member that allowed the rejoin.
     pub(super) boots: BTreeSet<NodeId>,
 }
 
+/// A pause of this process.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Pause {
+    /// The running time at which the process resumed.
+    pub(super) at: Duration,
+    pub(super) length: Duration,
+}
+
 impl Machine {
+    /// Returns the running time `span` ago. Running time excludes pauses, so the result is moved to
+    /// the end of a pause that was longer than `within`.
+    fn start_of(&self, span: Duration, within: Duration) -> Duration {
+        let pause = self.last_pause.filter(|pause| pause.length > within);
+        let resumed = pause.map_or(Duration::ZERO, |pause| pause.at + Duration::from_nanos(1));
+        self.now.saturating_sub(span).max(resumed)
+    }
+
     /// Discards the former view once the current one can be trusted. `agreeing` is a member that has
     /// just reported the same view. If its boot has outlasted the rejoin, that view is complete.
     pub(super) fn review_former_view(&mut self, agreeing: Option<RowIndex>) {
@@ -78,7 +95,11 @@ impl Machine {
     /// the cluster for that time. Four are always enough. In a cluster of two, where neither member
     /// has a majority, the result is always `true`. After a rejoin, the size of the previous view
     /// also applies, until more than half that many members are known again, or a member that has
-    /// kept its boot since then has the same view as this one.
+    /// kept its boot since then has the same view as this one. The member of a working cluster
+    /// through which this one rejoined is such a member.
+    ///
+    /// A pause of this process that is longer than `within` voids all earlier responses. A shorter
+    /// pause does not count toward their age.
     ///
     /// This method sends pings when the responses are about to become too old. Call it several
     /// times in each period of `within`.
@@ -103,8 +124,8 @@ impl Machine {
             let member = self.table.get(*slot);
             member.is_some_and(|member| member.answered_at >= Some(since.into()))
         };
-        let period_start = self.now.saturating_sub(within);
-        let period_middle = self.now.saturating_sub(within / 2);
+        let period_start = self.start_of(within, within);
+        let period_middle = self.start_of(within / 2, within);
 
         // A member that has just become known has had no time to respond.
         let is_new = |slot: &RowIndex| {
@@ -124,7 +145,7 @@ impl Machine {
                 .filter(|slot| !answered_since(slot, period_middle))
                 .collect();
             self.rng.shuffle(&mut silent);
-            silent.truncate((needed - answered_lately) * ASKED_FOR_EACH);
+            silent.truncate(ASKED_AT_ONCE);
             for slot in silent {
                 self.ping(slot);
             }
@@ -183,7 +204,7 @@ impl Machine {
             witness.is_some_and(|slot| !slot.is_some_and(|slot| has_answered(&slot)));
 
         self.rng.shuffle(&mut silent);
-        silent.truncate(missing * ASKED_FOR_EACH);
+        silent.truncate(if missing > 0 { ASKED_AT_ONCE } else { 0 });
         silent.extend(witness.flatten().filter(|_| lacks_witness));
         for slot in silent {
             self.ping(slot);

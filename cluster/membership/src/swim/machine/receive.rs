@@ -7,8 +7,8 @@ use super::gossip::Extras;
 use super::{Life, Machine};
 use crate::swim::claim::{State, Update};
 use crate::swim::identity::NodeId;
-use crate::swim::table::RowIndex;
-use crate::swim::wire::{Body, Header, Packet, PacketError, Phase};
+use crate::swim::table::{Group, RowIndex};
+use crate::swim::wire::{Body, Header, Packet, PacketError, Phase, Received};
 
 impl Machine {
     /// Handles a datagram that the caller has authenticated.
@@ -24,10 +24,10 @@ impl Machine {
         bytes: &[u8],
     ) -> Result<(), PacketError> {
         self.observe(now);
-        let packet = self.read(from, bytes)?;
+        let received = self.read(from, bytes)?;
         match self.life {
-            Life::Up | Life::Leaving => self.receive(from, &packet),
-            Life::Downed(_) => self.receive_while_down(from, &packet),
+            Life::Up | Life::Leaving => self.receive(from, &received),
+            Life::Downed(_) => self.receive_while_down(from, &received),
             Life::Left => {}
         }
         self.speaker = None;
@@ -36,15 +36,16 @@ impl Machine {
 
     /// Decodes a packet. Until the [speaker](Machine::speaker) is cleared, packets to its sender
     /// use a version that the sender reads.
-    pub(super) fn read(&mut self, from: SocketAddr, bytes: &[u8]) -> Result<Packet, PacketError> {
-        let packet = Packet::decode_in(self.config.versions(), bytes)
-            .and_then(|packet| {
-                if packet.header.from == self.id {
+    pub(super) fn read(&mut self, from: SocketAddr, bytes: &[u8]) -> Result<Received, PacketError> {
+        let received = Packet::receive(self.config.versions(), bytes)
+            .and_then(|received| {
+                let sender = &received.packet.header.from;
+                if *sender == self.id {
                     Err(PacketError::FromMyself)
-                } else if !self.policy.admits(&packet.header.from) {
+                } else if !self.policy.admits(sender) {
                     Err(PacketError::NotRegistered)
                 } else {
-                    Ok(packet)
+                    Ok(received)
                 }
             })
             .inspect_err(|error| {
@@ -53,13 +54,14 @@ impl Machine {
                 self.stats.versions_refused += u64::from(is_version);
             })?;
         self.stats.packets_received += 1;
-        self.speaker = Some((from, packet.header.versions));
-        Ok(packet)
+        self.speaker = Some((from, received.packet.header.versions));
+        Ok(received)
     }
 
     /// Handles a packet while this member is up or leaving: merges its updates and notices,
     /// responds to its body, and compares the two views.
-    pub(super) fn receive(&mut self, from: SocketAddr, packet: &Packet) {
+    pub(super) fn receive(&mut self, from: SocketAddr, received: &Received) {
+        let Received { packet, standing } = received;
         let boot = self.id.boot;
         for update in &packet.updates {
             // A member that hung or was cut off suspects healthy members, so `is_void` filters out
@@ -145,6 +147,9 @@ impl Machine {
 
         if let Some(slot) = sender {
             self.compare_digests(slot, packet.header.digest);
+            if let Some(roster) = standing.and_then(|standing| standing.roster) {
+                self.compare_rosters(slot, roster);
+            }
         }
     }
 
@@ -188,7 +193,8 @@ impl Machine {
         let Some(slot) = self.table.find(&sender.name) else {
             // A full table would refuse the record. Two full members that do not know each other
             // would then answer each other's introductions forever.
-            if header.phase == Phase::Up && self.table.len() < self.config.members_max {
+            let members = self.table.len() - self.table.group(Group::Down).len();
+            if header.phase == Phase::Up && members < self.config.members_max {
                 self.introduce_to(from, None);
             }
             return None;

@@ -2,7 +2,9 @@
 //!
 //! The member sends and answers pings. It may rejoin when it is in contact with a quorate part of
 //! the cluster. That is either a live member that sees more reachable than unreachable members, or
-//! enough downed members to form a majority of its last view.
+//! enough downed members to form a majority of its last view. A live member whose view is
+//! provisional, such as a process that has just started alone, counts like a downed one. It would
+//! otherwise revive the losing side of a partition.
 //!
 //! A single response is not enough. A member that hangs for half a minute and responds for a second
 //! would cause cluster-wide gossip each time, and do no useful work. Contact must therefore last
@@ -18,11 +20,11 @@ use std::time::Duration;
 
 use super::gossip::Extras;
 use super::{Life, Machine};
-use crate::swim::claim::{DownReason, Update};
+use crate::swim::claim::{Claim, DownReason, Update};
 use crate::swim::event::Event;
-use crate::swim::identity::{BootUid, NodeName};
+use crate::swim::identity::{BootUid, NodeId, NodeName};
 use crate::swim::timers::Timer;
-use crate::swim::wire::{Body, Packet, Phase};
+use crate::swim::wire::{Body, Phase, Received};
 
 /// The number of addresses that a downed member tries at once while it gets responses.
 const BURST_DOWNED: usize = 8;
@@ -85,7 +87,9 @@ pub(super) struct Downed {
     pub(super) boot_seen: BootUid,
     /// When it last learned that a process with its name and a greater boot is running.
     pub(super) other_lived_at: Option<Duration>,
-    /// Other downed members that answered, and when.
+    /// The latest member that has reported a quorate view that is not provisional.
+    pub(super) sponsor: Option<NodeId>,
+    /// Other downed or provisional members that answered, and when.
     heard: BTreeMap<NodeName, Duration>,
     /// How long contact must last before it may rejoin.
     steady_for: Duration,
@@ -110,6 +114,7 @@ impl Downed {
             electorate,
             boot_seen: boot,
             other_lived_at: None,
+            sponsor: None,
             heard: BTreeMap::new(),
             steady_for,
             touch: None,
@@ -155,7 +160,8 @@ impl Machine {
 
     /// Handles a packet while this member is down: answers pings, and checks for a chance to
     /// rejoin.
-    pub(super) fn receive_while_down(&mut self, from: SocketAddr, packet: &Packet) {
+    pub(super) fn receive_while_down(&mut self, from: SocketAddr, received: &Received) {
+        let Received { packet, standing } = received;
         let sender = &packet.header.from;
 
         // A rejoin must exceed the boot of any other process with this member's name, so such boots
@@ -172,6 +178,9 @@ impl Machine {
         if let Some(update) = packet.updates.iter().find(is_greater) {
             self.hear_of_greater_boot(update);
         }
+        for update in &packet.updates {
+            self.hear_of_operator(update);
+        }
 
         // A rejoin needs a majority: either a side that is still up, or enough members that are
         // down too and have been heard recently. Only a few addresses are tried at a time, so a
@@ -183,10 +192,18 @@ impl Machine {
         let Life::Downed(downed) = &mut self.life else {
             return;
         };
+        let is_provisional = standing.map(|standing| standing.is_provisional);
         let is_quorate = match packet.header.phase {
-            Phase::Up => packet.header.quorate,
             Phase::Leaving => false,
-            Phase::Downed => {
+            Phase::Up if !packet.header.quorate => false,
+            Phase::Up if is_provisional != Some(true) => {
+                // An older release does not state whether its view is provisional.
+                if is_provisional.is_some() {
+                    downed.sponsor = Some(sender.clone());
+                }
+                true
+            }
+            Phase::Up | Phase::Downed => {
                 downed.heard.insert(sender.name.clone(), self.now);
                 downed.heard.retain(|_, at| *at >= heard_since);
 
@@ -204,6 +221,30 @@ impl Machine {
         // Other members that are down count this response toward their majority.
         if let Body::Ping { seq } = packet.body {
             self.send(from, None, &Body::Ack { seq }, Extras::default());
+        }
+    }
+
+    /// Adopts an operator's verdict on this boot, which its own policy had already declared down.
+    /// The driver would otherwise rejoin against that verdict.
+    fn hear_of_operator(&mut self, update: &Update) {
+        let is_about_me = update.name == self.id.name && update.boot == self.id.boot;
+        if is_about_me
+            && let Claim::Down { reason, decider } = &update.claim
+            && *reason == DownReason::Operator
+        {
+            self.overrule_policy(*reason, decider);
+        }
+    }
+
+    /// Replaces the reason why this member is down, if that is the partition policy.
+    pub(super) fn overrule_policy(&mut self, reason: DownReason, decider: &NodeName) {
+        if let Life::Downed(downed) = &mut self.life
+            && downed.reason == DownReason::Policy
+        {
+            let decider = decider.clone();
+            downed.reason = reason;
+            downed.decider = decider.clone();
+            self.events.push_back(Event::SelfDown { reason, decider });
         }
     }
 

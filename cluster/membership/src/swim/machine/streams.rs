@@ -51,9 +51,9 @@ impl Machine {
         bytes: &[u8],
     ) -> Result<Vec<Vec<u8>>, PacketError> {
         self.observe(now);
-        let packet = self.read(from, bytes)?;
+        let received = self.read(from, bytes)?;
         let by_datagram_alone = matches!(
-            packet.body,
+            received.packet.body,
             Body::PingRequest { .. } | Body::Nack { .. } | Body::RelayedAck { .. }
         );
         if by_datagram_alone || !matches!(self.life, Life::Up | Life::Leaving) {
@@ -64,7 +64,7 @@ impl Machine {
             with: from,
             said: Vec::new(),
         });
-        self.receive(from, &packet);
+        self.receive(from, &received);
         self.speaker = None;
         let conversation = self.conversation.take();
         Ok(conversation.map_or_else(Vec::new, |conversation| conversation.said))

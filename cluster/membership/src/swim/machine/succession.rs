@@ -98,17 +98,12 @@ impl Machine {
         if let Life::Downed(downed) = &mut self.life {
             downed.boot_seen = downed.boot_seen.max(successor.boot);
             downed.other_lived_at = lives.then_some(now);
+        }
 
-            // A member that the policy has declared down would rejoin as soon as its successor is
-            // unreachable, and would replace it.
-            if lives && self.was_member && downed.reason == DownReason::Policy {
-                downed.reason = DownReason::Replaced;
-                downed.decider = successor.name.clone();
-                self.events.push_back(Event::SelfDown {
-                    reason: DownReason::Replaced,
-                    decider: successor.name.clone(),
-                });
-            }
+        // A member that the policy has declared down would rejoin as soon as its successor is
+        // unreachable, and would replace it.
+        if lives && self.was_member {
+            self.overrule_policy(DownReason::Replaced, &successor.name);
         }
     }
 

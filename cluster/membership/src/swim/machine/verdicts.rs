@@ -6,7 +6,7 @@ use super::{Life, Machine};
 use crate::partition::{LeaseAnswer, Peer, Unreachable, Verdict, View};
 use crate::swim::claim::{Claim, DownReason, State};
 use crate::swim::event::Event;
-use crate::swim::table::{Group, Member, RowIndex};
+use crate::swim::table::{Group, Member, RowIndex, roster_digest};
 use crate::swim::timers::Timer;
 
 /// The minimum delay before the policy is consulted again.
@@ -119,6 +119,22 @@ impl Machine {
             number: self.lease.asked,
             owner: owner.clone(),
         });
+    }
+
+    /// Returns the fingerprint of the members, their reachability and their roles.
+    pub(super) fn roster(&self) -> u32 {
+        let own = roster_digest(&self.id, self.incarnation, false, &self.record);
+        (self.table.roster() ^ own) as u32
+    }
+
+    /// Counts a member for this side if it has the same roster. The fingerprints of the whole views
+    /// may never be equal while members keep changing their metadata.
+    pub(super) fn compare_rosters(&mut self, slot: RowIndex, roster: u32) {
+        if roster == self.roster()
+            && let Some(member) = self.table.get_mut(slot)
+        {
+            member.agreed_at = Some(self.now.into());
+        }
     }
 
     /// Pings some of the members that have not confirmed the view since its last change.

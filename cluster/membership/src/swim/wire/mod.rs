@@ -3,7 +3,8 @@
 //! ```text
 //! packet  = version:u8 min_and_max_version:u4,u4 kind_and_flags:u4,u4 name boot:u64 digest:u32 body items [0 trailing]
 //! name    = length:u8 bytes
-//! body    = length:varint bytes                 unknown trailing bytes of a body are skipped
+//! body    = length:varint fields [standing]     unknown trailing bytes of a body are skipped
+//! standing = flags:u8 [roster:u32]              optional in every version
 //! items   = *( length:varint>0 item )           until a length of 0 or the end; what follows a 0 is skipped
 //! item    = update | notice                     a notice from version 2 on
 //! update  = name boot:u64 tag:u8 incarnation:varint [author:name] [length:varint record] trailing
@@ -30,13 +31,16 @@
 mod notice;
 mod packet;
 mod primitives;
+mod standing;
 #[cfg(test)]
 mod tests;
 mod update;
 mod versions;
 
+pub(crate) use packet::Received;
 pub use packet::{Body, Header, Packet, PacketWriter, Phase};
 pub use primitives::PacketError;
+pub(crate) use standing::Standing;
 pub use update::record_bytes;
 pub(crate) use update::{candidacies_of, epoch_of, spares_holders, trailing_bytes};
 pub use versions::Versions;

@@ -2,6 +2,7 @@
 
 use super::notice::{NOTICE, put_notice, read_notice};
 use super::primitives::{PacketError, Reader, put_text, put_varint};
+use super::standing::Standing;
 use super::update::{ITEM_BYTES_MAX, put_update, read_update};
 use super::versions::Versions;
 use super::{BUCKETS, VERSION_MAX, VERSION_OF_NOTICES};
@@ -123,6 +124,13 @@ pub struct Packet {
     pub notices: Vec<Notice>,
 }
 
+/// A decoded packet, with the fields that only the state machine reads.
+#[derive(Debug)]
+pub(crate) struct Received {
+    pub(crate) packet: Packet,
+    pub(crate) standing: Option<Standing>,
+}
+
 impl Packet {
     /// Decodes a packet in any version that this build reads. The cost is linear in its size.
     ///
@@ -137,6 +145,11 @@ impl Packet {
     /// # Errors
     /// Returns a [`PacketError`] if the packet is invalid or its version is not in `read`.
     pub fn decode_in(read: Versions, bytes: &[u8]) -> Result<Self, PacketError> {
+        Self::receive(read, bytes).map(|received| received.packet)
+    }
+
+    /// Like [`decode_in`](Self::decode_in), but also returns the sender's standing.
+    pub(crate) fn receive(read: Versions, bytes: &[u8]) -> Result<Received, PacketError> {
         let mut from = Reader::new(bytes);
 
         // The first byte is the version of this packet, which determines the rest of the format.
@@ -174,7 +187,10 @@ impl Packet {
             digest,
         };
 
-        let body = read_body(kind, from.part(BODY_BYTES_MAX)?)?;
+        let mut part = from.part(BODY_BYTES_MAX)?;
+        let body = read_body(kind, &mut part)?;
+        let standing = Standing::read(part);
+
         let mut updates = Vec::new();
         let mut notices = Vec::new();
         while let Some(item) = next_item(&mut from)? {
@@ -189,12 +205,13 @@ impl Packet {
             }
         }
 
-        Ok(Self {
+        let packet = Self {
             header,
             body,
             updates,
             notices,
-        })
+        };
+        Ok(Received { packet, standing })
     }
 }
 
@@ -207,9 +224,9 @@ fn next_item<'a>(from: &mut Reader<'a>) -> Result<Option<Reader<'a>>, PacketErro
     Ok((!item.is_empty()).then_some(item))
 }
 
-/// Decodes a body of the given kind. Bytes that remain in `part` are ignored, so that a newer
-/// version can append fields.
-fn read_body(kind: u8, mut part: Reader<'_>) -> Result<Body, PacketError> {
+/// Decodes a body of the given kind. Bytes may remain in `part`, so that a newer version can
+/// append fields.
+fn read_body(kind: u8, part: &mut Reader<'_>) -> Result<Body, PacketError> {
     Ok(match kind {
         KIND_PING => Body::Ping {
             seq: part.varint()?,
@@ -271,6 +288,16 @@ pub struct PacketWriter {
 impl PacketWriter {
     /// Starts a packet of at most `bytes_max` bytes. The header and body must fit into that size.
     pub fn new(header: &Header, body: &Body, bytes_max: usize) -> Self {
+        Self::with_standing(header, body, None, bytes_max)
+    }
+
+    /// Like [`new`](Self::new), but appends the sender's standing to the body.
+    pub(crate) fn with_standing(
+        header: &Header,
+        body: &Body,
+        standing: Option<Standing>,
+        bytes_max: usize,
+    ) -> Self {
         let mut out = Vec::with_capacity(256);
         let phase = match header.phase {
             Phase::Up => 0,
@@ -290,6 +317,9 @@ impl PacketWriter {
         out.extend_from_slice(&header.digest.to_le_bytes());
         let mut encoded = Vec::with_capacity(32);
         put_body(&mut encoded, body);
+        if let Some(standing) = standing {
+            standing.put(&mut encoded);
+        }
         put_varint(&mut out, encoded.len() as u64);
         out.extend_from_slice(&encoded);
         Self {

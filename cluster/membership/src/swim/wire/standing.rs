@@ -1,0 +1,86 @@
+//! The fields that follow those of a body, and describe the sender's view.
+//!
+//! Older releases skip them, and send none. The header therefore keeps its meaning, and a
+//! receiver falls back on it if the fields are missing.
+
+use super::primitives::Reader;
+
+const FLAG_PROVISIONAL: u8 = 0b01;
+const FLAG_ROSTER: u8 = 0b10;
+
+/// The sender's standing in its cluster, for rejoins and for the vote of a partition policy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Standing {
+    /// Whether the sender's view may be only a small part of the cluster. That is so if it knows no
+    /// other member, or has rejoined and knows no majority of its previous view.
+    pub(crate) is_provisional: bool,
+    /// The fingerprint of the members, their reachability and their roles. It is sent only while a
+    /// member is unreachable.
+    pub(crate) roster: Option<u32>,
+}
+
+impl Standing {
+    pub(super) fn put(self, out: &mut Vec<u8>) {
+        let provisional = if self.is_provisional {
+            FLAG_PROVISIONAL
+        } else {
+            0
+        };
+        let roster = self.roster.map_or(0, |_| FLAG_ROSTER);
+        out.push(provisional | roster);
+        out.extend(self.roster.into_iter().flat_map(u32::to_le_bytes));
+    }
+
+    /// Reads the rest of a body. Unknown flags and further bytes are skipped.
+    pub(super) fn read(mut rest: Reader<'_>) -> Option<Self> {
+        let flags = rest.u8().ok()?;
+        let roster = match flags & FLAG_ROSTER {
+            0 => None,
+            _ => Some(rest.u32().ok()?),
+        };
+        Some(Self {
+            is_provisional: flags & FLAG_PROVISIONAL != 0,
+            roster,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Body, Header, Packet, PacketWriter, Phase, Versions};
+    use super::*;
+    use crate::swim::{BootUid, NodeId, NodeName};
+
+    #[test]
+    fn standing_round_trips_and_leaves_the_packet_unchanged() {
+        let header = Header {
+            version: 1,
+            versions: Versions::FIRST,
+            from: NodeId {
+                name: NodeName::new("a").unwrap(),
+                boot: BootUid(1),
+            },
+            phase: Phase::Up,
+            introduce: false,
+            quorate: true,
+            digest: 7,
+        };
+        let standings = [(true, None), (false, None), (false, Some(u32::MAX))];
+        for body in [Body::Ping { seq: 300 }, Body::Gossip] {
+            let plain = PacketWriter::new(&header, &body, 100).finish();
+            let plain = Packet::receive(Versions::FIRST, &plain).unwrap();
+            assert_eq!(plain.standing, None);
+
+            for (is_provisional, roster) in standings {
+                let standing = Some(Standing {
+                    is_provisional,
+                    roster,
+                });
+                let bytes = PacketWriter::with_standing(&header, &body, standing, 100).finish();
+                let received = Packet::receive(Versions::FIRST, &bytes).unwrap();
+                assert_eq!(received.standing, standing);
+                assert_eq!(received.packet, plain.packet);
+            }
+        }
+    }
+}
