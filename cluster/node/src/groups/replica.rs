@@ -9,9 +9,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use super::change::Change;
+use super::drain::STOPPED;
 use super::entry::{
-    Address, CLAIMED_BEFORE_REJOIN, CLAIMED_BY_SINGLETON, ENTRIES_MAX, Found, GroupError, Key,
-    Standing, check_topic,
+    Address, CLAIMED_BEFORE_REJOIN, CLAIMED_BY_SINGLETON, ENTRIES_CEILING, ENTRIES_MAX, Found,
+    GroupError, Key, Standing, check_topic,
 };
 use super::gossip::Gossip;
 use super::snapshot::{DirectorySnapshot, is_internal};
@@ -117,7 +118,11 @@ impl Replica {
             target: target.to_owned(),
         };
         if self.mine.entry(&key).is_none() {
-            self.check_room()?;
+            // A stop that is not announced would lose messages, so it may exceed the node's limit.
+            self.check_room(match group {
+                STOPPED => ENTRIES_CEILING,
+                _ => self.entries_max,
+            })?;
             self.hold(target, &key);
             self.mine.set(key, String::new(), 0);
             self.changes.push_back(Change::Joined {
@@ -166,7 +171,7 @@ impl Replica {
             None => {}
         }
 
-        self.check_room()?;
+        self.check_room(self.entries_max)?;
         let key = Key::Name {
             name: name.to_owned(),
         };
@@ -220,8 +225,8 @@ impl Replica {
         self.mine.remove(key)
     }
 
-    fn check_room(&self) -> Result<(), GroupError> {
-        if self.mine.count() < self.entries_max {
+    fn check_room(&self, entries_max: usize) -> Result<(), GroupError> {
+        if self.mine.count() < entries_max {
             Ok(())
         } else {
             Err(GroupError::TooManyEntries)
@@ -715,16 +720,45 @@ impl Replica {
         }
     }
 
+    /// Handles a message that exceeds the size limit of its link. Returns the smaller messages to
+    /// send in its place, or `None` if this node cannot deliver its content.
+    pub(super) fn replace_oversized(
+        &mut self,
+        to: &NodeId,
+        gossip: &Gossip,
+    ) -> Option<Vec<Gossip>> {
+        let Gossip::Deltas { deltas, .. } = gossip else {
+            return None;
+        };
+        let [delta] = &deltas[..] else {
+            return None;
+        };
+
+        // A whole set cannot be split, but its owner can turn it into ordinary changes. The member
+        // is prompted to repeat its request, which then has another answer.
+        if delta.since.is_none() && delta.node == self.me {
+            self.mine.renew_old_entries();
+            self.answered.retain(|request| request.from != *to);
+            self.note_lagging(to.clone());
+            return Some(Vec::new());
+        }
+        Some(delta.halves()?.map(|half| self.message_of(half)).into())
+    }
+
+    fn message_of(&self, delta: Delta) -> Gossip {
+        Gossip::Deltas {
+            from: self.me.clone(),
+            deltas: vec![delta],
+        }
+    }
+
     /// Sends deltas of a set whose current version is `newest`.
     fn send_batch(&mut self, to: &NodeId, deltas: Vec<Delta>, newest: u64) {
         if deltas.last().is_some_and(|last| last.version < newest) {
             self.note_lagging(to.clone());
         }
         for delta in deltas {
-            let gossip = Gossip::Deltas {
-                from: self.me.clone(),
-                deltas: vec![delta],
-            };
+            let gossip = self.message_of(delta);
             self.transmits.push_back((to.clone(), gossip));
         }
     }

@@ -1,7 +1,7 @@
 //! The driver of the directory. It exchanges messages with other replicas over links, and passes
 //! membership changes to the local replica.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use tokio::{
     sync::watch,
@@ -103,17 +103,30 @@ fn send(directory: &Directory, transmits: Vec<(NodeId, Gossip)>) {
     let Some(links) = directory.links() else {
         return;
     };
-    for (to, gossip) in transmits {
+    let mut transmits = VecDeque::from(transmits);
+    while let Some((to, gossip)) = transmits.pop_front() {
         let there = links.remote::<Gossip>(&to, TARGET).on(Lane::Control);
         match there.try_tell(gossip) {
             Ok(()) => {}
             Err(RemoteTellError::Full(_)) => {
                 directory.with(|state| state.replica.note_lagging(to));
             }
-            Err(error @ RemoteTellError::TooLarge { .. }) => tracing::warn!(
-                %to, %error,
-                "failed to send a node's names and groups; raise message_bytes_max on all nodes"
-            ),
+            Err(RemoteTellError::TooLarge { message, bytes_max }) => {
+                let parts = directory.with(|state| state.replica.replace_oversized(&to, &message));
+                let Some(parts) = parts else {
+                    tracing::warn!(
+                        %to, bytes_max,
+                        "failed to send a node's names and groups; if this repeats, raise \
+                         message_bytes_max on all nodes"
+                    );
+                    continue;
+                };
+
+                // The parts go ahead of the later deltas, which would otherwise leave a gap.
+                for part in parts.into_iter().rev() {
+                    transmits.push_front((to.clone(), part));
+                }
+            }
             // The next anti-entropy exchange repairs a failed send.
             Err(error) => {
                 tracing::debug!(%to, %error, "failed to send an update of names and groups");

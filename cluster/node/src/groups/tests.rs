@@ -415,3 +415,11 @@ fn repeated_request_gets_one_batch_in_each_round() {
         replica.handle_timeout(2 * round * INTERVAL);
     }
 }
+
+#[test]
+fn stop_is_announced_although_the_limit_of_entries_is_reached() {
+    let mut replica = Replica::new(id(0), INTERVAL, 0).with_entries_max(1);
+    replica.register("a", "~1", 1).unwrap();
+    assert_eq!(replica.join("b", "~1"), Err(GroupError::TooManyEntries));
+    assert_eq!(replica.join(super::drain::STOPPED, "~1"), Ok(()));
+}

@@ -45,6 +45,31 @@ impl Delta {
         self.set.len() + self.removed.len()
     }
 
+    /// Splits the delta into two that have the same effect when applied in order.
+    ///
+    /// Returns `None` for a single change, and for a whole set. A receiver would take a part of a
+    /// whole set for a complete history, and keep the entries whose removals it has missed.
+    pub(super) fn halves(&self) -> Option<[Self; 2]> {
+        let since = self.since?;
+        let set = self.set.iter().map(|(_, entry)| entry.sequence);
+        let removed = self.removed.iter().map(|(sequence, _)| *sequence);
+        let sequences = Vec::from_iter(BTreeSet::from_iter(set.chain(removed)));
+        let middle = *sequences[..sequences.len() / 2].last()?;
+
+        let part = |since: u64, version: u64| {
+            let mut part = Self {
+                since: Some(since),
+                version,
+                ..self.clone()
+            };
+            let is_inside = |sequence: u64| since < sequence && sequence <= version;
+            part.set.retain(|(_, entry)| is_inside(entry.sequence));
+            part.removed.retain(|(sequence, _)| is_inside(*sequence));
+            part
+        };
+        Some([part(since, middle), part(middle, self.version)])
+    }
+
     fn is_within_limits(&self) -> bool {
         let changes_max = match self.since {
             None => ENTRIES_CEILING,
@@ -150,6 +175,17 @@ impl VersionedEntries {
         self.version += 1;
         self.remember_removed(self.version, key.clone());
         true
+    }
+
+    /// Sets each entry from before the horizon again. The whole set up to the horizon is then empty,
+    /// and all entries travel in ordinary deltas. Only the owner calls this.
+    pub(super) fn renew_old_entries(&mut self) {
+        let is_old = |(sequence, _): &&(u64, Key)| *sequence <= self.horizon;
+        let old = Vec::from_iter(self.by_sequence.iter().take_while(is_old).cloned());
+        for (_, key) in old {
+            let entry = self.entries[&key].clone();
+            self.set(key, entry.target, entry.claimed_ms);
+        }
     }
 
     fn insert(&mut self, key: Key, entry: Entry) {
@@ -373,6 +409,9 @@ mod tests {
                 } else {
                     original.remove(&key);
                 }
+                if rng.chance(0.0003) {
+                    original.renew_old_entries();
+                }
                 if rng.chance(0.01) {
                     let to = rng.below(copies.len());
                     let from = if rng.chance(0.5) {
@@ -381,11 +420,14 @@ mod tests {
                         copies[rng.below(copies.len())].clone()
                     };
                     for delta in from.deltas(&owner(), copies[to].version()) {
-                        let applied = copies[to].apply(delta);
-                        assert!(
-                            matches!(applied, Applied::Changed(_)),
-                            "seed {seed}: {applied:?}"
-                        );
+                        let halves = rng.chance(0.3).then(|| delta.halves()).flatten();
+                        for part in halves.map_or(vec![delta], Vec::from) {
+                            let applied = copies[to].apply(part);
+                            assert!(
+                                matches!(applied, Applied::Changed(_)),
+                                "seed {seed}: {applied:?}"
+                            );
+                        }
                     }
                     assert!(copies[to].version() >= from.version(), "seed {seed}");
                 }

@@ -100,3 +100,34 @@ fn watch_that_falls_behind_gets_a_new_snapshot() {
         assert_eq!(watch.next().await, Some(DirectoryUpdate::Change(change)));
     });
 }
+
+#[test]
+fn new_node_gets_entries_that_exceed_the_message_limit() {
+    // With many removals, the names are older than the history that the first node remembers.
+    for removals in [0, 1500] {
+        let mut cluster = Cluster::new(1, 3, Duration::ZERO);
+        cluster.links.message_bytes_max = 4096;
+        (0..2).for_each(|machine| cluster.start(machine, Kind::Plain));
+        cluster.inspect(0, |program| {
+            let groups = program.node.groups();
+            let actor = program.node.system().spawn(Worker(program.journal.clone()));
+            for number in 0..500 {
+                groups.register(&format!("{number:040}"), &actor).unwrap();
+            }
+            for _ in 0..removals {
+                groups.register("brief", &actor).unwrap();
+                groups.unregister("brief");
+            }
+        });
+        let names = |cluster: &Cluster, machine| {
+            let groups = cluster.program(machine).node.groups();
+            groups.snapshot().names.len()
+        };
+
+        cluster.run_for(5 * SECOND);
+        assert_eq!(names(&cluster, 1), 500, "{removals} removals");
+        cluster.start(2, Kind::Plain);
+        cluster.run_for(5 * SECOND);
+        assert_eq!(names(&cluster, 2), 500, "{removals} removals");
+    }
+}
