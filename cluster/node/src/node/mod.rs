@@ -243,6 +243,7 @@ impl Node {
         let gate = config.gate.clone();
         let consensus = config.consensus.clone().map(consensus::Kept::new);
         let agent_config = config.into_agent(key, keyring.clone(), metadata);
+        let versions = agent_config.membership.versions();
 
         // The links own the TCP listener, and pass the gossip streams on to the agent.
         let (stream_sender, gossip_streams) = mpsc::channel(CONVERSATIONS_WAITING_MAX);
@@ -302,7 +303,7 @@ impl Node {
 
         let has_joined = readiness.has_joined.subscribe();
         let inner = Arc::new(Inner {
-            elections: Elections::new(system, &cluster, &agent, founds, has_joined),
+            elections: Elections::new(system, &cluster, &agent, versions, founds, has_joined),
             readiness,
             system: system.clone(),
             cluster,

@@ -12,7 +12,11 @@ use tokio::sync::watch;
 use treewarden_base::task;
 
 use crate::agent::AgentHandle;
-use crate::membership::{Candidacy, Record};
+use crate::membership::wire::{Versions, record_bytes};
+use crate::membership::{Candidacy, RECORD_BYTES_MAX, Record};
+
+/// The most bytes that accompany the candidacies in a record: the epoch, their length and the flags.
+const LIST_OVERHEAD_BYTES: usize = 10 + 2 + 1;
 
 /// What a member's record states about one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,21 +55,52 @@ impl Participation {
 #[derive(Clone, Debug)]
 pub(super) struct Candidacies {
     all: watch::Sender<BTreeMap<u64, Candidacy>>,
+    /// Whether the other members can certainly read the candidacies from this node's record.
+    pub(super) are_visible: watch::Receiver<bool>,
     runtime: Handle,
 }
 
 impl Candidacies {
     /// Starts a task that passes each change to the agent, until all clones are dropped.
-    pub(super) fn publish(agent: AgentHandle) -> Self {
+    ///
+    /// `versions` are the gossip versions that this node speaks.
+    pub(super) fn publish(agent: AgentHandle, versions: Versions) -> Self {
         let (all, mut changes) = watch::channel(BTreeMap::new());
+        let has_list = versions != Versions::FIRST;
+        let (visibility, are_visible) = watch::channel(has_list);
+        let mut metadata = agent.metadata_changes();
+
         task::detach(async move {
-            while changes.changed().await.is_ok() {
-                let all = changes.borrow_and_update().values().copied().collect();
-                agent.set_candidacies(all).await;
+            loop {
+                tokio::select! {
+                    biased;
+                    changed = changes.changed() => {
+                        if changed.is_err() {
+                            return;
+                        }
+                        let all = changes.borrow_and_update().values().copied().collect();
+                        agent.set_candidacies(all).await;
+                    }
+                    Ok(()) = metadata.changed() => {}
+                }
+
+                let count = changes.borrow().len();
+                let is_visible = has_list && (count == 0 || list_fits(&agent, versions, count));
+                let is_news = visibility
+                    .send_if_modified(|was| std::mem::replace(was, is_visible) != is_visible);
+                if is_news && !is_visible {
+                    tracing::warn!(
+                        singletons = count,
+                        "the metadata of this node leaves too little room for its list of \
+                         singletons, so it may count as a candidate for all, and makes way for older \
+                         candidates; shorten the metadata"
+                    );
+                }
             }
         });
         Self {
             all,
+            are_visible,
             runtime: Handle::current(),
         }
     }
@@ -100,10 +135,23 @@ impl Candidacies {
     }
 }
 
+/// Returns whether this many candidacies fit beside the node's metadata, whatever the version of its
+/// record and the epoch are. Both change without notice.
+fn list_fits(agent: &AgentHandle, versions: Versions, count: usize) -> bool {
+    let largest = Record {
+        version: u64::MAX,
+        addr: agent.addr(),
+        metadata: agent.metadata(),
+        versions,
+        unknown: vec![0; LIST_OVERHEAD_BYTES + count * size_of::<u32>()].into(),
+    };
+    record_bytes(&largest) <= RECORD_BYTES_MAX
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::membership::{Metadata, wire::Versions};
+    use crate::membership::Metadata;
 
     #[test]
     fn node_of_an_earlier_release_may_run_any_singleton() {

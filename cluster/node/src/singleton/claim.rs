@@ -29,6 +29,9 @@ use crate::membership::NodeId;
 /// How often a member retries the quorum check before it gives up a request out of turn.
 const LOOKS: u32 = 6;
 
+/// The delay before the next request to a provider that has panicked.
+const PAUSE_AFTER_PANIC: Duration = Duration::from_secs(1);
+
 /// The lease of one election.
 #[derive(Debug)]
 pub(super) struct Claim {
@@ -160,12 +163,15 @@ impl Claim {
             State::Asks(asking) => match asking.join_next().await {
                 Some(Ok(Some(held))) => self.state = State::Granted(held),
                 Some(Ok(None)) => self.state = State::Free,
-                // The provider has panicked, or the runtime is shutting down.
-                Some(Err(error)) => {
-                    tracing::error!(lease = self.name, %error, "the lease provider failed; this node will not request the lease again");
-                    self.state = State::Asks(JoinSet::new());
+                Some(Err(error)) if error.is_panic() => {
+                    tracing::error!(lease = self.name, %error, "the lease provider panicked; this node will request the lease again");
+                    asking.spawn(task::erased(async {
+                        sleep(PAUSE_AFTER_PANIC).await;
+                        None
+                    }));
                 }
-                None => pending().await,
+                // The runtime is shutting down.
+                Some(Err(_)) | None => pending().await,
             },
             State::Granted(_) => {}
             State::Works(held) => drop(held.ended().await),
@@ -184,6 +190,11 @@ impl Claim {
     ) -> Option<Token> {
         let held = match std::mem::replace(&mut self.state, State::Free) {
             State::Granted(held) => held,
+            // It is this member's turn, and its request has ended in a panic.
+            State::Free if machine.is_working() => {
+                self.ask(me);
+                return None;
+            }
             other => {
                 self.state = other;
                 return None;

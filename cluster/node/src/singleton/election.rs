@@ -181,10 +181,14 @@ impl SingletonElection {
         });
 
         if self.agent.state() == State::Alive && self.is_candidate() {
+            // An older candidate spares only a holder that it can see. Unless a lease keeps the two
+            // apart, a hidden holder takes the place in the line that the others give it.
+            let is_visible = *self.candidacies.are_visible.borrow();
+            let is_hidden_holder = self.is_running && !is_visible && self.claim.is_none();
             candidates.push(Candidate {
                 id: self.agent.id(),
-                is_running: self.is_running,
-                spares_holders: true,
+                is_running: self.is_running && !is_hidden_holder,
+                spares_holders: !is_hidden_holder,
             });
         }
         Line::of(candidates)
@@ -262,6 +266,7 @@ impl SingletonElection {
                 // alive.
                 changed = self.leaving.changed() => changed.is_err(),
                 Ok(()) = self.metadata.changed() => false,
+                Ok(()) = self.candidacies.are_visible.changed() => false,
                 Ok(()) = self.has_joined.changed() => false,
                 () = self.contact.changed() => false,
                 () = sleep_until(due) => false,
@@ -628,7 +633,10 @@ fn has_reported_a_stop(agent: &AgentHandle, holder: &NodeId) -> bool {
     let member = agent.member(holder.name.as_str());
     member.is_some_and(|member| {
         let is_orderly = !member.state.is_down() || member.state == State::Down(DownReason::Left);
-        member.id == *holder && is_orderly
+
+        // A member whose list no longer fits into its record has reported nothing.
+        let is_hidden = !member.state.is_down() && Candidacy::all_of(&member.record).is_none();
+        member.id == *holder && is_orderly && !is_hidden
     })
 }
 
@@ -655,9 +663,14 @@ mod tests {
     use super::*;
     use crate::agent::{Agent, AgentConfig, Preset, Seed, skew};
     use crate::datagram::Key;
+    use crate::membership::wire::{VERSION_MAX, Versions};
     use crate::singleton::SingletonConfig;
 
     const LIMIT: Duration = Duration::from_secs(30);
+
+    fn versions() -> Versions {
+        Versions::up_to(VERSION_MAX)
+    }
 
     fn joined() -> watch::Receiver<bool> {
         watch::channel(true).1
@@ -677,7 +690,7 @@ mod tests {
             settling: Duration::ZERO,
             ..SingletonConfig::new(LIMIT)
         };
-        let node = Elections::new(&System::new("a"), "test", &a, false, joined());
+        let node = Elections::new(&System::new("a"), "test", &a, versions(), false, joined());
         let mut election = SingletonElection::new(&node, "work", at_once.into());
 
         let mut later = config("b");
@@ -725,6 +738,7 @@ mod tests {
             &System::new(node),
             "test",
             &agent,
+            versions(),
             seeds.is_empty(),
             joined(),
         );

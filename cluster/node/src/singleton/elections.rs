@@ -12,6 +12,7 @@ use treewarden_runtime::System;
 
 use super::candidates::{Candidacies, Participation};
 use crate::agent::AgentHandle;
+use crate::membership::wire::Versions;
 use crate::membership::{Candidacy, NodeId};
 
 /// How long a leave waits for work that no supervisor stops.
@@ -43,6 +44,7 @@ impl Elections {
         system: &System,
         cluster: &str,
         agent: &AgentHandle,
+        versions: Versions,
         founds: bool,
         has_joined: watch::Receiver<bool>,
     ) -> Self {
@@ -53,7 +55,7 @@ impl Elections {
             founds,
             has_joined,
             leaving: watch::Sender::new(0),
-            candidacies: Candidacies::publish(agent.clone()),
+            candidacies: Candidacies::publish(agent.clone(), versions),
             active_work: Arc::default(),
             active_trees: Arc::default(),
             created: AtomicU64::new(0),

@@ -1,0 +1,103 @@
+//! Holders whose candidacies are not published, and lease providers that panic.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use treewarden_base::lease::{Lease, LeaseFuture, Token};
+use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
+use treewarden_test_support::lease_server::Server;
+
+use super::cluster::{Cluster, Kind, SECOND};
+use super::program::Program;
+
+/// Starts two nodes, of which only the younger is a candidate. In every round, the cluster checks
+/// that the singleton runs only once.
+fn younger_holder(publishes_candidacies: bool) -> Cluster {
+    let mut cluster = Cluster::new(1, 2, SECOND / 2);
+    cluster.start(0, Kind::Plain);
+    cluster.run_for(SECOND);
+    cluster.publishes_candidacies = publishes_candidacies;
+    cluster.start(1, Kind::Candidate);
+    cluster.run_until("the first term", |cluster| cluster.holder() == Some(1));
+    cluster
+}
+
+/// Adds further elections to the holder.
+fn add_elections(cluster: &mut Cluster, count: usize) -> Vec<SingletonElection> {
+    let elections = cluster.inspect(1, |program| {
+        let config = SingletonConfig::default();
+        let add = |number: usize| program.node.singleton(&number.to_string(), config.clone());
+        (0..count).map(add).collect()
+    });
+    cluster.run_for(SECOND);
+    elections
+}
+
+/// Makes the older node a candidate, and returns the holder after that.
+fn add_older_candidate(cluster: &mut Cluster) -> Option<usize> {
+    cluster.on(0, Program::add_singleton);
+    cluster.run_for(5 * SECOND);
+    cluster.holder()
+}
+
+#[test]
+fn holder_whose_list_does_not_fit_stops_before_an_older_node_starts() {
+    // The record becomes full somewhere in this range.
+    let holders = Vec::from_iter((108..=126).map(|count| {
+        let mut cluster = younger_holder(true);
+        let _elections = add_elections(&mut cluster, count);
+        add_older_candidate(&mut cluster).unwrap()
+    }));
+    assert_eq!([holders.first(), holders.last()], [Some(&1), Some(&0)]);
+}
+
+#[test]
+fn holder_with_the_first_wire_version_stops_before_an_older_node_starts() {
+    let mut cluster = younger_holder(false);
+    assert_eq!(add_older_candidate(&mut cluster), Some(0));
+}
+
+#[test]
+fn older_candidate_waits_for_a_holder_whose_list_has_disappeared() {
+    let mut cluster = younger_holder(true);
+    assert_eq!(add_older_candidate(&mut cluster), Some(1));
+
+    let _elections = add_elections(&mut cluster, 130);
+    cluster.run_for(5 * SECOND);
+    assert_eq!(cluster.holder(), Some(0));
+}
+
+#[derive(Debug, Default)]
+struct PanicsOnce {
+    server: Server,
+    has_panicked: AtomicBool,
+}
+
+impl Lease for PanicsOnce {
+    fn acquire<'l>(
+        &'l self,
+        name: &'l str,
+        owner: &'l str,
+        ttl: Duration,
+    ) -> LeaseFuture<'l, Token> {
+        let has_panicked = self.has_panicked.swap(true, Ordering::Relaxed);
+        assert!(has_panicked, "the first request panics");
+        self.server.acquire(name, owner, ttl)
+    }
+
+    fn release<'l>(&'l self, name: &'l str, owner: &'l str, token: Token) -> LeaseFuture<'l, ()> {
+        self.server.release(name, owner, token)
+    }
+}
+
+#[test]
+fn lease_is_requested_again_after_its_provider_has_panicked() {
+    let mut cluster = Cluster::new(1, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    let command = cluster.on(0, async |program| {
+        let options = SingletonConfig::default().exclusive(Arc::new(PanicsOnce::default()));
+        program.node.singleton("work", options).next().await
+    });
+    assert!(matches!(command, Some(SingletonCommand::Begin(_))));
+}
