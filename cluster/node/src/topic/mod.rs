@@ -63,7 +63,8 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 ///   reaches them. Earlier messages are not replayed.
 /// - A message is lost if its link or node fails. A node that leaves gracefully first delivers the
 ///   messages that it has published. A subscriber that drains first gets the messages that were
-///   published before its drain began.
+///   published before its drain began. A full subscriber of its node with the policy
+///   [`Wait`](SlowSubscriber::Wait) delays them, and so the drain.
 /// - A full subscriber delays publishers only if its policy is [`Wait`](SlowSubscriber::Wait).
 /// - A node that hangs fills its link. If it has a subscriber with that policy, it then delays
 ///   publishers until it is unreachable. Otherwise it delays them once, for 250 ms, and

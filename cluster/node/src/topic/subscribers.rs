@@ -129,10 +129,8 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Subscribers<T> {
         Ok(())
     }
 
-    /// Waits until the messages that any node has accepted so far have reached the subscribers.
-    async fn deliver_accepted(&self) {
-        self.groups.flush_tells(&self.relay).await;
-
+    /// Waits until the messages that the relay has now have reached the subscribers.
+    async fn empty_relay(&self) {
         let (confirmed, confirmation) = oneshot::channel();
         if self.relay.tell(Relayed::Marker(confirmed)).await.is_ok() {
             let _ = confirmation.await;
@@ -150,7 +148,7 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Counted<T> {
             self.set_stopped(intake.is_stopped());
             let complete_drain = async {
                 if intake.is_holding() {
-                    self.deliver_in_time(&intake).await;
+                    self.deliver_accepted(&intake).await;
                     intake.release();
                 }
                 pending().await
@@ -167,17 +165,23 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Counted<T> {
         }
     }
 
-    async fn deliver_in_time(&self, intake: &Intake) {
-        let given_up = drain::until_overdue(|| intake.has_messages());
+    /// Waits until the messages that any node has accepted so far have reached the subscribers. Only
+    /// the wait for other nodes is limited here, and the shutdown timeout limits the rest.
+    async fn deliver_accepted(&self, intake: &Intake) {
+        let Subscribers { groups, relay, .. } = &*self.subscribers;
+
+        // A node cannot confirm its messages while a slow subscriber holds up the relay.
+        let is_busy = || intake.has_messages() || relay.queue_depth() > 0;
         tokio::select! {
             biased;
-            () = self.subscribers.deliver_accepted() => {}
-            () = given_up => tracing::warn!(
+            () = groups.flush_tells(relay) => {}
+            () = drain::until_overdue(is_busy) => tracing::warn!(
                 topic = super::name_of(&self.subscribers.group), subscriber = ?intake,
                 "a subscriber stops although messages may be on their way: another node does not \
-                 respond, or another subscriber with the policy `Wait` is full"
+                 respond"
             ),
         }
+        self.subscribers.empty_relay().await;
     }
 
     fn set_stopped(&mut self, is_stopped: bool) {

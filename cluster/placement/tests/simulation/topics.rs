@@ -280,7 +280,21 @@ fn publisher_learns_that_all_subscribers_of_a_node_are_stopped() {
 }
 
 #[test]
-fn hung_subscriber_delays_the_drain_of_another_only_briefly() {
+fn drain_waits_for_the_messages_behind_a_slow_subscriber() {
+    let mut cluster = start(2);
+    subscribe(&cluster, 1, SECOND / 4, SlowSubscriber::Wait);
+    let received = subscribe_child(&mut cluster, &[NEWS]);
+
+    // The slow subscriber accepts the last message after four seconds.
+    publish(&mut cluster, &numbers(21));
+    cluster.on(1, async |program| {
+        program.tree.terminate_child("reader").await.unwrap();
+    });
+    assert_eq!(*received.locked(), numbers(21));
+}
+
+#[test]
+fn shutdown_timeout_ends_a_drain_behind_a_hung_subscriber() {
     let mut cluster = start(2);
     subscribe(&cluster, 1, 3600 * SECOND, SlowSubscriber::Wait);
     subscribe_child(&mut cluster, &[NEWS]);
@@ -290,7 +304,7 @@ fn hung_subscriber_delays_the_drain_of_another_only_briefly() {
     cluster.on(1, async |program| {
         program.tree.terminate_child("reader").await.unwrap();
     });
-    assert!(cluster.now - began < 4 * SECOND);
+    assert!(cluster.now - began < 6 * SECOND);
 }
 
 #[test]
