@@ -123,9 +123,15 @@ fn change(metadata: &mut Metadata, before: &Metadata, after: Metadata) {
     if before.zone != after.zone {
         metadata.zone = after.zone;
     }
-    if before.roles != after.roles {
-        metadata.roles = after.roles;
+
+    let is_removed = |role: &String| before.roles.contains(role) && !after.roles.contains(role);
+    metadata.roles.retain(|role| !is_removed(role));
+    for role in after.roles {
+        if !before.roles.contains(&role) && !metadata.roles.contains(&role) {
+            metadata.roles.push(role);
+        }
     }
+
     let is_drained_by_program = metadata.is_draining() && !before.is_draining();
     if before.health_percent != after.health_percent && !is_drained_by_program {
         metadata.health_percent = after.health_percent;
@@ -208,6 +214,19 @@ mod tests {
                 "metadata.zone: the default becomes \"r\"",
             ]
         );
+    }
+
+    #[test]
+    fn reload_keeps_the_roles_that_the_program_has_added_or_removed() {
+        let with = |roles: &[&str]| Metadata {
+            roles: roles.iter().map(|role| (*role).to_owned()).collect(),
+            ..Metadata::default()
+        };
+        let before = with(&["web", "old", "api"]);
+        let after = with(&["web", "api", "mail"]);
+        let mut metadata = with(&["web", "old", "gpu"]);
+        change(&mut metadata, &before, after);
+        assert_eq!(metadata, with(&["web", "gpu", "mail"]));
     }
 
     #[test]
