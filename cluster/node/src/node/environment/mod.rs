@@ -106,7 +106,7 @@ impl NodeConfig {
     /// | `TREEWARDEN__CLUSTER_SEEDS` | required | the [seeds](Self::seeds), separated by commas |
     /// | `TREEWARDEN__CLUSTER_MEMBERS_MIN` | 2 | the [members](Self::members_min) to reach before the node is ready |
     /// | `TREEWARDEN__NODE_NAME` | the address and the port | a name that no other running node has |
-    /// | `TREEWARDEN__CLUSTER_LISTEN` | the interface to the seeds, and their port | the `IP:PORT` or `:PORT` to listen on |
+    /// | `TREEWARDEN__CLUSTER_LISTEN` | the interface to the seeds, and the advertised port or else theirs | the `IP:PORT` or `:PORT` to listen on |
     /// | `TREEWARDEN__CLUSTER_ADVERTISE` | the listening address | the `IP` or `IP:PORT` at which other nodes reach this one |
     ///
     /// A warning names each other variable that starts with `TREEWARDEN__`, so install the logger
