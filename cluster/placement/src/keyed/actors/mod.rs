@@ -304,6 +304,10 @@ impl<M: Send + 'static> Actors<M> {
             let mut state = actors.state.locked();
             let entry = state.entries.get_mut(&key);
             if let Some(entry) = entry.filter(|entry| entry.phase == Phase::Backoff) {
+                let queued = entry.host.queue_depth();
+                entry
+                    .progress
+                    .note_backoff_end(queued, entry.actor.has_stashed());
                 entry.phase = Phase::Exited;
                 state.settle(&key);
             }

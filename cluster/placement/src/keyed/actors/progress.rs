@@ -11,13 +11,21 @@ pub(super) struct Progress {
     handled: u64,
     /// The number of queued messages at the last exit.
     inherited: usize,
-    /// The most messages that must be handled until no call through the key is queued.
+    /// The most messages that must be handled until no known call is queued.
     until_last_call: usize,
 }
 
 impl Progress {
     pub(super) fn note_call(&mut self) {
         self.until_last_call = usize::MAX;
+    }
+
+    /// Records the end of a backoff. No incarnation has run since the last exit, so a further message
+    /// is a call through the actor's own reference.
+    pub(super) fn note_backoff_end(&mut self, queued: usize, has_stashed: bool) {
+        if queued + usize::from(has_stashed) > self.inherited {
+            self.note_call();
+        }
     }
 
     /// Records an exit, and returns whether the incarnation has made progress. `handled` counts the
@@ -34,6 +42,9 @@ impl Progress {
 
         // A message also counts as handled each time that it is stashed.
         let has_handled_all = newly_handled > inherited as u64 && !has_stashed;
-        queued == 0 || got_closer_to_a_call || has_handled_all
+
+        // Calls through the actor's own reference are not noted, but working them off shows here.
+        let has_shortened_queue = newly_handled > 0 && queued < inherited;
+        queued == 0 || has_shortened_queue || got_closer_to_a_call || has_handled_all
     }
 }

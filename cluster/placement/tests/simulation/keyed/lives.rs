@@ -441,3 +441,30 @@ fn invalid_or_repeated_name_fails_the_start() {
     }
     assert_eq!(game.locate_all(0, 1), [0]);
 }
+
+#[test]
+fn failures_lose_no_tell_that_came_through_the_actors_own_reference() {
+    // The tells arrive all at once, or faster than the actor handles them.
+    for pause in [Duration::ZERO, 5 * MILLISECOND] {
+        let mut game = Game::alone(|keyed| keyed);
+        game.on(0, async move |rooms| {
+            let room = rooms.of("a").ask(Msg::Myself).await.unwrap();
+            for message in [Msg::Sleep(MILLISECOND), Msg::Crash, Msg::Sleep(MILLISECOND)] {
+                assert!(room.tell(message).await.is_ok());
+            }
+            sleep(SECOND).await;
+
+            for number in 0..600 {
+                assert!(room.tell(Msg::Work(10 * MILLISECOND, number)).await.is_ok());
+                if number % 5 == 0 {
+                    assert!(room.tell(Msg::Crash).await.is_ok());
+                }
+                if !pause.is_zero() {
+                    sleep(pause).await;
+                }
+            }
+            sleep(20 * SECOND).await;
+        });
+        assert_eq!(game.notes("a").len(), 600, "{pause:?}");
+    }
+}
