@@ -1,35 +1,32 @@
 //! The driver of the [`Planner`]. Each node runs it, and the holder of a singleton sends the orders.
 
-use std::{collections::BTreeMap, future::pending, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, future::pending, sync::Arc};
 
 use tokio::{
     task::JoinSet,
     time::{Instant, sleep},
 };
+use treewarden_base::random::{Random, fresh_seed};
 use treewarden_cluster::{
     Node,
     groups::{Change, Changes},
     internal::BUCKET_PREFIX,
     membership::{Candidacy, DownReason, MemberInfo, Metadata, NodeId, State},
-    remote::{OpenRefusal, RemoteAskError},
     singleton::{SingletonCommand, SingletonConfig},
 };
 use treewarden_runtime::Failure;
 use treewarden_supervisor::TaskContext;
 
 use super::{
-    Settings,
+    Settings, orders,
     plan::{Planner, Standing},
-    protocol::{Order, Report, Request, host_on, host_singleton},
+    protocol::{Outcome, host_singleton},
 };
 use crate::succession::Succession;
 
-/// How long a host has to answer an order before it gets no further buckets.
-const ORDER_TIMEOUT: Duration = Duration::from_secs(2);
-
 /// The state of the active coordinator. Dropping it cancels its orders.
 struct Term {
-    orders: JoinSet<(NodeId, Result<Report, RemoteAskError>)>,
+    orders: JoinSet<(NodeId, Outcome)>,
     changes: Changes,
 }
 
@@ -42,6 +39,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
     let mut planner = Planner::new(settings.config.margin, settings.move_interval);
     let mut events = node.events();
     let mut term: Option<Term> = None;
+    let mut random = Random::new(fresh_seed());
     let started = Instant::now();
     cx.ready();
 
@@ -51,7 +49,17 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
         planner.observe(now, &standings(&settings));
         if let Some(term) = &mut term {
             for (there, order) in planner.plan(now) {
-                term.orders.spawn(send(settings.clone(), there, order));
+                // The choice is random, because the link of any other host may be broken too.
+                let me = node.id();
+                let others = planner.responsive_hosts();
+                let others = others.filter(|other| **other != me && **other != there);
+                let detour = others.min_by_key(|_| random.next_u64()).cloned();
+
+                let settings = settings.clone();
+                term.orders.spawn(async move {
+                    let outcome = orders::send(&settings, &there, order, detour).await;
+                    (there, outcome)
+                });
             }
         }
 
@@ -104,12 +112,13 @@ async fn next_news(node: &Node, term: Option<&mut Term>, planner: &mut Planner, 
     loop {
         tokio::select! {
             biased;
-            Some(Ok((there, report))) = term.orders.join_next() => {
-                let has_no_host = report == Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget));
-                if has_no_host && lacks_candidacies(node, &there) {
-                    return planner.reported_no_host(started.elapsed(), &there);
-                }
-                return planner.reported(started.elapsed(), &there, report.ok());
+            Some(Ok((there, outcome))) = term.orders.join_next() => {
+                let now = started.elapsed();
+                return match outcome {
+                    Outcome::Reported(report) => planner.reported(now, &there, Some(report)),
+                    Outcome::NoHost if lacks_candidacies(node, &there) => planner.reported_no_host(now, &there),
+                    Outcome::NoHost | Outcome::Unknown => planner.reported(now, &there, None),
+                };
             }
             Some(change) = term.changes.next() => {
                 if matches!(change, Change::Name { name, holder: None } if name.starts_with(BUCKET_PREFIX)) {
@@ -126,20 +135,6 @@ async fn next_news(node: &Node, term: Option<&mut Term>, planner: &mut Planner, 
 fn lacks_candidacies(node: &Node, there: &NodeId) -> bool {
     let member = node.member(there.name.as_str());
     member.is_some_and(|member| member.id == *there && Candidacy::all_of(&member.record).is_none())
-}
-
-async fn send(
-    settings: Arc<Settings>,
-    there: NodeId,
-    order: Order,
-) -> (NodeId, Result<Report, RemoteAskError>) {
-    let host = host_on(&settings.node, &there, &settings.name);
-    let asking = host.ask(|reply| Request::Order(order, reply));
-    let report = asking.timeout(ORDER_TIMEOUT).await;
-    if let Err(error) = &report {
-        tracing::debug!(keyed = &*settings.name, %there, %error, "a host did not report its buckets");
-    }
-    (there, report)
 }
 
 fn standings(settings: &Settings) -> BTreeMap<NodeId, Standing> {

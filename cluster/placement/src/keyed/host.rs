@@ -27,7 +27,8 @@ use super::{
     Settings,
     actors::Spawner,
     bucket::{Bucket, CHECK_INTERVAL, ingress_parent},
-    protocol::{Order, Report, Request, each, host_singleton, host_target, only},
+    orders,
+    protocol::{Order, Report, Request, each, forward_target, host_singleton, host_target, only},
     reports,
 };
 
@@ -83,6 +84,13 @@ pub(super) async fn serve<M: RemoteMessage>(
         None => turn.granted.send(()),
     });
     let _turns = turns.expose(node, &format!("keyed/{name}/turns"), &turn_target(name))?;
+
+    let forwarder = orders::forwarder(settings.clone());
+    let _forwarder = forwarder.expose(
+        node,
+        &format!("keyed/{name}/forward"),
+        &forward_target(name),
+    )?;
 
     let weak = Arc::downgrade(&host);
     let is_own_key = move |key: &str| {

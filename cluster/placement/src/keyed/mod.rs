@@ -7,6 +7,7 @@ mod actors;
 mod bucket;
 mod coordinator;
 mod host;
+mod orders;
 mod plan;
 mod predecessors;
 mod protocol;

@@ -222,6 +222,14 @@ impl Planner {
         deadlines.filter(|deadline| *deadline > now).min()
     }
 
+    /// Returns the hosts that have answered their last order, and are not down.
+    pub(super) fn responsive_hosts(&self) -> impl Iterator<Item = &NodeId> {
+        self.hosts.iter().filter_map(|(node, host)| {
+            let has_answered = host.report.is_some() && !host.is_silent;
+            (has_answered && host.standing != Standing::Down).then_some(node)
+        })
+    }
+
     fn union(&self, buckets: impl Fn(&Host) -> Buckets) -> Buckets {
         self.hosts.values().fold(0, |all, host| all | buckets(host))
     }

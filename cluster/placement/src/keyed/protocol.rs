@@ -41,6 +41,30 @@ impl RemoteMessage for Request {
     const VERSION: u32 = 1;
 }
 
+/// Asks a host to pass an order on to a node to which the coordinator has no link. It has a separate
+/// target, which nodes of earlier releases lack.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Forward {
+    pub(super) to: NodeId,
+    pub(super) order: Order,
+    pub(super) reply: Reply<Outcome>,
+}
+
+impl RemoteMessage for Forward {
+    const NAME: &'static str = "treewarden/keyed-forward";
+    const VERSION: u32 = 1;
+}
+
+/// The result of sending an order.
+#[derive(Serialize, Deserialize)]
+pub(super) enum Outcome {
+    Reported(Report),
+    /// The node has responded that it runs no host.
+    NoHost,
+    /// The order may have taken effect.
+    Unknown,
+}
+
 /// The state that a host should have.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Order {
@@ -77,6 +101,11 @@ pub(super) struct Report {
 /// Returns the name under which each host of the keyed set `name` serves requests.
 pub(super) fn host_target(name: &str) -> String {
     format!("{BUCKET_PREFIX}{name}")
+}
+
+/// Returns the name under which each host of the keyed set `name` serves a [`Forward`].
+pub(super) fn forward_target(name: &str) -> String {
+    format!("~forward/{name}")
 }
 
 pub(super) fn host_on(node: &Node, there: &NodeId, name: &str) -> RemoteRef<Request> {

@@ -426,3 +426,28 @@ fn host_that_has_lost_its_role_can_be_drained() {
     game.cluster.run_for(10 * SECOND);
     assert_eq!(game.gauge(0, "keyed_buckets"), 128);
 }
+
+#[test]
+fn keys_move_although_the_coordinator_has_no_link_to_one_host() {
+    let mut game = Game::new(5);
+    for machine in 0..5 {
+        game.start(machine);
+        game.cluster.run_for(SECOND);
+    }
+    game.cluster.run_for(10 * SECOND);
+    assert!(game.locate_all(3, 200).contains(&0));
+
+    // The second machine becomes the coordinator.
+    game.cluster.cut_path([1, 2], true);
+    game.cluster.run_for(15 * SECOND);
+    game.cluster.stop(0, Stop::TreeFirst);
+    game.cluster.run_for(10 * SECOND);
+    assert!(game.locate_all(3, 200).contains(&2));
+
+    game.cluster.on(2, async |program| {
+        let drained = treewarden_placement::drain(&program.node, SECOND).await;
+        drained.unwrap();
+    });
+    game.cluster.run_for(20 * SECOND);
+    assert!(!game.locate_all(3, 200).contains(&2));
+}
