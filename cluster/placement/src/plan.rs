@@ -447,6 +447,9 @@ impl Planner {
 
         let zones = count_by_zone(&holders);
         let crowd = |site: &Site| zones.get(&*site.zone).copied().unwrap_or(0);
+
+        // A cordoned site keeps its replica for as long as another site can give one up.
+        let is_movable = |site: &Site| site.standing != Standing::Cordoned;
         if running_count > item.replicas {
             // Too many replicas: stop the one on the youngest node of the most crowded zone. A node
             // that has rejoined is the youngest, and has lost its names in the directory too. Only
@@ -456,6 +459,7 @@ impl Planner {
                 .filter(|site| runs(site) && site.standing != Standing::Unreachable);
             let worst = running.max_by_key(|site| {
                 (
+                    is_movable(site),
                     crowd(site),
                     site.node.boot,
                     std::cmp::Reverse(rank(&item.name, site)),
@@ -474,7 +478,8 @@ impl Planner {
         // The count is right, but the zones are unbalanced. Start a replica in an emptier zone.
         // Once it runs, the rule above stops one in the crowded zone. With a difference of only
         // one, the move would just swap the two counts.
-        let most = zones.values().copied().max().unwrap_or(0);
+        let movable = holders.iter().copied().filter(|site| is_movable(site));
+        let most = movable.map(crowd).max().unwrap_or(0);
         let roomy = free.iter().filter(|site| crowd(site) + 2 <= most);
         let best =
             roomy.min_by_key(|site| (crowd(site), std::cmp::Reverse(rank(&item.name, site))));

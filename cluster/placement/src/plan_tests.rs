@@ -83,6 +83,9 @@ fn decisions() {
         (1, "a1c b1", "a1", ""),
         (1, "a1c b1", "", "+b1"),
         (2, "a1c b1", "b1", ""),
+        (2, "a1 a2c b1", "a1 a2 b1", "-a1"),
+        (2, "a1c a2 b1", "a1 a2", "+b1"),
+        (2, "a1c a2c b1", "a1 a2", ""),
         // A draining site is emptied only when enough replicas run elsewhere.
         (1, "a1d b1", "a1", "+b1"),
         (1, "a1d b1", "a1 b1", "-a1"),
