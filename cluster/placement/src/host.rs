@@ -4,15 +4,18 @@
 use std::{
     collections::BTreeSet,
     convert::Infallible,
-    pin::pin,
+    future::ready,
+    panic::{AssertUnwindSafe, catch_unwind},
+    pin::Pin,
     sync::{Arc, Weak},
+    task::{self, Poll, Waker},
     time::Duration,
 };
 
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Mutex, OwnedMutexGuard, watch},
-    task::JoinSet,
+    task::{JoinSet, coop::unconstrained},
     time::{Instant, timeout},
 };
 use treewarden_base::{join::join_all, task::reporting};
@@ -27,7 +30,7 @@ use super::{
     placed::{Placed, PlacedChildren},
     singleton::{LastTree, TreeGuard},
     starts,
-    terms::Terms,
+    terms::{Terms, is_same_controller},
 };
 
 /// The name under which a host is exposed.
@@ -295,7 +298,7 @@ impl Actor for HostActor {
         while self.orders.try_join_next().is_some() {}
 
         // Each request gets a task, so that it can time out while it waits for a slow start.
-        let books = self.books.clone();
+        let books = enqueue(self.books.clone());
         let starting = self.starting.clone();
         let deadline = cx.message().and_then(MessageContext::deadline);
         self.orders.spawn(reporting(async move {
@@ -335,7 +338,7 @@ impl Actor for HostActor {
                     });
                 }
                 Order::KeepOnly { items, term, reply } => {
-                    let mut books = books.lock().await;
+                    let mut books = books.await;
                     if !has_expired() && books.admits(Some(term.clone())) {
                         books.keep_only(&term.0, &items).await;
                         reply.send(Ok(()));
@@ -349,9 +352,25 @@ impl Actor for HostActor {
     }
 }
 
+/// A place in the queue for the host's state.
+type Queued = Pin<Box<dyn Future<Output = OwnedMutexGuard<Books>> + Send>>;
+
+/// Takes the next place in the queue at once, because the tasks of the requests start in any order.
+fn enqueue(books: Arc<Mutex<Books>>) -> Queued {
+    // Without a cooperative budget, the poll would return before it has joined the queue.
+    let mut lock = Box::pin(unconstrained(books.lock_owned()));
+    match lock
+        .as_mut()
+        .poll(&mut task::Context::from_waker(Waker::noop()))
+    {
+        Poll::Ready(books) => Box::pin(ready(books)),
+        Poll::Pending => lock,
+    }
+}
+
 /// Starts a child once the earlier requests are done.
 async fn start_in_turn(
-    books: Arc<Mutex<Books>>,
+    books: Queued,
     starting: &watch::Sender<Option<String>>,
     start: Start,
     deadline: Option<Instant>,
@@ -376,7 +395,7 @@ async fn start_in_turn(
     books.start(start, has_expired).await
 }
 
-/// Records the end of a start when dropped, also if the function of its kind panics.
+/// Records the end of a start when dropped.
 struct StartGuard<'a>(&'a watch::Sender<Option<String>>);
 
 impl Drop for StartGuard<'_> {
@@ -391,15 +410,14 @@ impl Drop for StartGuard<'_> {
 /// rejected, so that the caller has time to try elsewhere. A request for the child that is starting
 /// keeps waiting, and gets the result of that start.
 async fn turn(
-    books: Arc<Mutex<Books>>,
+    mut books: Queued,
     starting: &watch::Sender<Option<String>>,
     id: &str,
     deadline: Option<Instant>,
 ) -> Result<OwnedMutexGuard<Books>, Refusal> {
-    let mut turn = pin!(books.lock_owned());
     if let Some(deadline) = deadline {
         let patience = deadline.saturating_duration_since(Instant::now()) / 2;
-        if let Ok(books) = timeout(patience, &mut turn).await {
+        if let Ok(books) = timeout(patience, &mut books).await {
             return Ok(books);
         }
         if let Some(other) = starting.borrow().as_ref().filter(|other| *other != id) {
@@ -408,7 +426,7 @@ async fn turn(
             return Err(Refusal::Failed { reason });
         }
     }
-    Ok(turn.await)
+    Ok(books.await)
 }
 
 /// The children of the host, and the latest term of each controller.
@@ -490,7 +508,13 @@ impl Books {
         }
 
         let kind = self.kinds.get(&start.kind).ok_or(Refusal::UnknownKind)?;
-        let child = (kind.make)(&start.id, &start.arguments).map_err(|error| {
+
+        // Without a reply, a controller would take the start for pending, and keep repeating it.
+        let make = AssertUnwindSafe(|| (kind.make)(&start.id, &start.arguments));
+        let made = catch_unwind(make).map_err(|_| Refusal::Failed {
+            reason: format!("the function of the kind {:?} panicked", start.kind),
+        })?;
+        let child = made.map_err(|error| {
             tracing::warn!(kind = start.kind, id = start.id, %error, "failed to decode the arguments of a placed child");
             Refusal::BadArguments
         })?;
@@ -550,8 +574,9 @@ impl Books {
     }
 
     async fn keep_only(&mut self, controller: &str, items: &BTreeSet<String>) {
-        let is_removed =
-            |started_by: &str, id: &str| started_by == controller && !items.contains(id);
+        let is_removed = |started_by: &str, id: &str| {
+            is_same_controller(started_by, controller) && !items.contains(id)
+        };
         let removed = self.children.remove_items(is_removed);
         if !removed.is_empty() {
             tracing::info!(

@@ -259,3 +259,21 @@ fn item_with_a_name_that_no_group_can_have_is_refused() {
         assert!(error.contains(&TOPIC_BYTES_MAX.to_string()), "{error}");
     }
 }
+
+// A worker of this runtime runs the task that it has spawned last before the earlier ones.
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn stop_does_not_overtake_an_earlier_start() {
+    let node = node().await;
+    let begun = Arc::new(Semaphore::new(0));
+    let let_in = Arc::new(Semaphore::new(1));
+    let _tree = hosting(&node, &begun, &let_in).await;
+    let there = node.id();
+
+    for number in 0..50 {
+        let id = number.to_string();
+        let starting = crate::start::<Nothing>(&node, &there, "idle", &id, &(), LIMIT);
+        let (started, stopped) = tokio::join!(biased; starting, stop(&node, &there, &id, LIMIT));
+        started.unwrap();
+        assert_eq!(stopped, Ok(true), "round {number}");
+    }
+}

@@ -26,6 +26,12 @@ pub(super) fn coordinator_term(keeper: &str, term: Term, is_exclusive: bool) -> 
     (format!("{keeper}{mark}"), term.epoch)
 }
 
+/// Returns whether two requests name the same controller. It may have become exclusive between them,
+/// or ceased to be.
+pub(super) fn is_same_controller(one: &str, other: &str) -> bool {
+    one.trim_end_matches(BY_TOKEN) == other.trim_end_matches(BY_TOKEN)
+}
+
 /// The latest term of each controller.
 #[derive(Debug, Default)]
 pub(super) struct Terms(HashMap<String, Latest>);

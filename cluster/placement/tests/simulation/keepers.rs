@@ -11,6 +11,7 @@ use treewarden_placement::{
 };
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 use treewarden_supervisor::{Child, Shutdown};
+use treewarden_test_support::lease_server::Server;
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::Job;
@@ -22,6 +23,8 @@ const KIND: &str = "scripted";
 struct Script {
     start_time: Duration,
     fails: bool,
+    /// Whether the function of the kind panics.
+    panics: bool,
     cleanup: Duration,
 }
 
@@ -92,6 +95,7 @@ impl Service {
     fn add_host(&mut self, machine: usize) {
         let log = self.log.clone();
         let kinds = Kinds::new().actor::<Job, Script>(KIND, move |id, script| {
+            assert!(!script.panics, "the arguments are invalid");
             let actor = Scripted {
                 script,
                 machine,
@@ -234,4 +238,37 @@ fn one_replacement_frees_one_of_two_draining_nodes() {
     service.cluster.run_for(10 * SECOND);
     assert_eq!(service.log.locked().starts.last(), Some(&2));
     assert_eq!(service.replicas("x"), 2);
+}
+
+#[test]
+fn items_whose_kind_panics_do_not_delay_a_later_one() {
+    let panicking = Script {
+        panics: true,
+        ..Script::default()
+    };
+    let mut items = Vec::from_iter((0..16).map(|number| panicking.item(number.to_string())));
+    items.push(Script::default().item("healthy"));
+    let mut service = Service::start(1, &[0]);
+    service.add_keeper(items);
+
+    service.cluster.run_for(10 * SECOND);
+    assert_eq!(service.replicas("healthy"), 1);
+}
+
+#[test]
+fn keeper_that_has_become_exclusive_stops_its_removed_items() {
+    let mut service = Service::start(1, &[0]);
+    service.add_keeper(["x", "y"].map(|name| Script::default().item(name)).into());
+    service.cluster.run_for(10 * SECOND);
+
+    service.cluster.on(0, async |program| {
+        program.tree.terminate_child("keeper").await.unwrap();
+        program.tree.delete_child("keeper").await.unwrap();
+        let options = KeeperConfig::new(2 * SECOND).exclusive(Arc::new(Server::default()));
+        let items = vec![Script::default().item("x")];
+        let keeper = keeper("keeper", program.node, options, items);
+        program.tree.start_child(keeper).await.unwrap();
+    });
+    service.cluster.run_for(20 * SECOND);
+    assert_eq!(["x", "y"].map(|name| service.replicas(name)), [1, 0]);
 }
