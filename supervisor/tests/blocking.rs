@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use crate::common::{Log, puppet, system};
+use crate::common::{Log, next, puppet, system};
 use crossbeam_channel::{bounded, select};
 use treewarden_runtime::{ExitReason, Failure};
-use treewarden_supervisor::{BlockingContext, Child, Report, Restart, Shutdown, Supervisor};
+use treewarden_supervisor::{
+    Backoff, BlockingContext, Child, Report, Restart, Shutdown, Supervisor,
+};
 use treewarden_test_support::soon;
 
 #[tokio::test]
@@ -31,7 +33,7 @@ async fn return_value_determines_the_exit_reason() {
         let child = Child::blocking("work", function).restart(Restart::Temporary);
         soon(tree.start_child(child)).await.expect("it starts");
         let is_exit = |report: &Report<ExitReason>| matches!(report, Report::Exited { .. });
-        let event = soon(crate::common::next(&mut events, is_exit)).await;
+        let event = soon(next(&mut events, is_exit)).await;
         let Report::Exited { reason, .. } = event.report else {
             panic!("an exit");
         };
@@ -148,7 +150,7 @@ async fn hung_function_is_abandoned_and_late_one_counts_as_killed() {
     let mut events = tree.events();
     let lets_go = async move {
         let is_stall = |report: &Report<ExitReason>| matches!(report, Report::Stalled { .. });
-        crate::common::next(&mut events, is_stall).await;
+        next(&mut events, is_stall).await;
         drop(holds);
     };
     let (report, ()) = tokio::join!(soon(tree.shutdown()), soon(lets_go));
@@ -162,4 +164,25 @@ async fn hung_function_is_abandoned_and_late_one_counts_as_killed() {
         [("/app/late", Some("killed")), ("/app/deaf", None)]
     );
     released.store(true, Ordering::SeqCst);
+}
+
+#[tokio::test]
+async fn failure_cancels_the_helpers_of_a_blocking_child() {
+    let (helpers, mut cancellations) = tokio::sync::mpsc::unbounded_channel();
+    let fails = Child::blocking("fails", move |cx| {
+        helpers.send(cx.cancelled().clone()).unwrap();
+        cx.ready();
+        Err::<(), _>(Failure::msg("broken"))
+    });
+    let backoff = Backoff::constant(Duration::from_secs(3600));
+    let app = Supervisor::one_for_one("app").child(fails.backoff(backoff));
+    let tree = app.launch(&system()).unwrap();
+    let mut events = tree.events();
+
+    next(&mut events, |report| {
+        matches!(report, Report::Exited { .. })
+    })
+    .await;
+    let cancelled = cancellations.recv().await.unwrap();
+    assert!(cancelled.try_recv().unwrap_err().is_disconnected());
 }

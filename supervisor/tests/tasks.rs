@@ -249,3 +249,21 @@ async fn context_of_an_earlier_incarnation_is_cancelled() {
     assert!(first.is_cancelled());
     assert!(!second.is_cancelled());
 }
+
+#[tokio::test]
+async fn killed_task_that_returns_counts_as_killed() {
+    let polls = Child::task("polls", |cx| async move {
+        cx.ready();
+        while !cx.is_cancelled() {
+            std::thread::yield_now();
+        }
+        Ok::<(), Failure>(())
+    });
+    let polls = polls.dispatcher(treewarden_runtime::Dispatcher::OwnThread);
+    let app = Supervisor::one_for_one("app").child(polls.restart(Restart::Temporary));
+    let tree = app.start(&system()).await.unwrap();
+    let mut events = tree.events();
+    assert!(tree.system().kill_at("/app/polls"));
+    let exited = events.recv().await.unwrap();
+    assert_eq!(exited.to_string(), "/app/polls exited: killed");
+}

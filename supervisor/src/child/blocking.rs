@@ -122,8 +122,8 @@ pub(super) struct BlockingKind {
     child: ChildContext,
     function: Arc<Function>,
     /// Dropping this sender disconnects the incarnation's channel. That also happens when the whole
-    /// supervisor is dropped.
-    stop_sender: Option<Sender<Infallible>>,
+    /// supervisor is dropped, so the thread has only a weak reference.
+    stop_sender: Option<Arc<Mutex<Option<Sender<Infallible>>>>>,
     killed: Arc<AtomicBool>,
     turns: Turns,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
@@ -159,6 +159,8 @@ impl ChildKind for BlockingKind {
 
         // Each incarnation has its own signals, so that an earlier stop does not affect it.
         let (stop_sender, stop) = bounded(0);
+        let stop_sender = Arc::new(Mutex::new(Some(stop_sender)));
+        let own_sender = Arc::downgrade(&stop_sender);
         self.stop_sender = Some(stop_sender);
         self.killed = Arc::default();
         let context = BlockingContext {
@@ -187,6 +189,12 @@ impl ChildKind for BlockingKind {
             }
             let _context = runtime.enter();
             let reason = run(&*function, &on_thread, &killed);
+
+            // The threads that a failed incarnation has left behind must not run during its backoff.
+            if let Some(sender) = own_sender.upgrade().filter(|_| !reason.is_orderly()) {
+                *sender.locked() = None;
+            }
+
             // After the exit, the supervisor usually has the last reference.
             drop(Contained::new(function, on_thread.child.path.clone()));
 

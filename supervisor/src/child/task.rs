@@ -432,9 +432,8 @@ async fn run(
         }
         (_, Err(payload)) => ExitReason::Panicked(Panic::from_payload(payload)),
         (Some(Ok(())), _) if command == ChildCommand::Run || is_finished => ExitReason::Normal,
-        (Some(Ok(())), _) => ExitReason::Shutdown,
-        (None, _) if command == ChildCommand::Kill => ExitReason::Killed,
-        (None, _) => ExitReason::Shutdown,
+        _ if command == ChildCommand::Kill => ExitReason::Killed,
+        _ => ExitReason::Shutdown,
     }
 }
 

@@ -74,6 +74,10 @@ impl Recycle {
 
     /// Recycles a [`Child::process`](crate::Child::process) when its memory (the resident set, on
     /// Linux) exceeds this limit. It is checked once a second.
+    ///
+    /// Only the spawned process is measured, and not the processes that it starts. In a shell
+    /// command, use `exec`. For a group of processes, pass your own function to
+    /// [`memory`](Self::memory).
     #[cfg(all(unix, feature = "process"))]
     pub fn process_memory(mut self, bytes_max: u64) -> Self {
         self.memory = Some((bytes_max, Memory::Own));

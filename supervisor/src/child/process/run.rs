@@ -60,6 +60,9 @@ pub(super) async fn run(begin: Begin, reporter: &mut IncarnationReporter) -> Exi
     if begin.process.ready_when.is_none() {
         reporter.started();
     }
+
+    // Tokio's `wait` would close a piped input, at whose end many programs exit.
+    let _input = child.stdin.take();
     let reason = follow(&mut child, &mut group, &mut lines, begin, reporter).await;
     if lines.finish().await {
         // The process reported readiness, even though it exited right afterwards.
@@ -141,12 +144,20 @@ async fn follow(
             }
             () = group.gone(), if !leader_runs => break,
             command = next_command(&mut commands, termination.last_command()) => {
-                if begin.is_recycled.load(Ordering::SeqCst) {
-                    termination.note_recycling();
+                if command == ChildCommand::Stop && begin.is_recycled.load(Ordering::SeqCst) {
+                    let (_, shutdown) = *begin.terms.locked();
+                    termination.handle_recycling(shutdown, Instant::now())
+                } else {
+                    termination.handle_command(command)
                 }
-                termination.handle_command(command)
             }
-            () = at(termination.kill_at()) => Some(termination.handle_time_over()),
+            () = at(termination.kill_at()) => {
+                if leader_runs {
+                    let path = &*begin.path;
+                    tracing::warn!(path, "{path} did not exit for recycling within its shutdown timeout; killed");
+                }
+                Some(termination.handle_time_over())
+            }
             () = lines.ready() => {
                 reporter.started();
                 None

@@ -4,7 +4,7 @@
 //! A group receives `SIGTERM` once: on a stop command, or when its leader exits unprompted. It then
 //! has the child's [`Shutdown`] timeout to exit. After a stop command, the supervisor tracks that
 //! deadline and sends a kill command. Otherwise this state machine tracks it, from the leader's
-//! exit. That includes recycling, for which the supervisor sets no deadline.
+//! exit, or from the stop command for recycling, for which the supervisor sets no deadline.
 
 use std::process::ExitStatus;
 
@@ -30,6 +30,8 @@ pub(super) struct Termination {
     last_command: ChildCommand,
     was_asked: bool,
     is_recycled: bool,
+    /// Whether this state machine has killed the group, because its time was over.
+    is_time_over: bool,
     /// The leader's exit status, and the command in effect when it exited.
     leader: Option<(ExitStatus, ChildCommand)>,
     kill_at: Option<Instant>,
@@ -41,6 +43,7 @@ impl Termination {
             last_command: ChildCommand::Run,
             was_asked: false,
             is_recycled: false,
+            is_time_over: false,
             leader: None,
             kill_at: None,
         }
@@ -62,9 +65,15 @@ impl Termination {
         self.kill_at
     }
 
-    /// Records that the stop command is for recycling.
-    pub(super) fn note_recycling(&mut self) {
+    /// Handles a stop command that is for recycling. `shutdown` is the time that the group has.
+    pub(super) fn handle_recycling(
+        &mut self,
+        shutdown: Shutdown,
+        now: Instant,
+    ) -> Option<GroupSignal> {
+        self.last_command = ChildCommand::Stop;
         self.is_recycled = true;
+        self.ask_within(shutdown, now)
     }
 
     /// Returns whether the supervisor kills the group if it takes too long.
@@ -101,18 +110,24 @@ impl Termination {
         if self.is_timed_by_supervisor() {
             return None;
         }
+        self.ask_within(shutdown, now)
+    }
+
+    /// Asks the group to exit, and sets its deadline unless it has one.
+    fn ask_within(&mut self, shutdown: Shutdown, now: Instant) -> Option<GroupSignal> {
         match shutdown {
-            Shutdown::BrutalKill => return Some(GroupSignal::Kill),
+            Shutdown::BrutalKill => return Some(self.handle_time_over()),
             // On overflow, there is no deadline.
-            Shutdown::Timeout(after) => self.kill_at = now.checked_add(after),
+            Shutdown::Timeout(after) => self.kill_at = self.kill_at.or(now.checked_add(after)),
             Shutdown::Infinity => {}
         }
         self.ask()
     }
 
-    /// Handles the expiry of the deadline for the remaining members.
+    /// Handles the expiry of the deadline.
     pub(super) fn handle_time_over(&mut self) -> GroupSignal {
         self.kill_at = None;
+        self.is_time_over = true;
         GroupSignal::Kill
     }
 
@@ -141,6 +156,8 @@ impl Termination {
             ChildCommand::Stop | ChildCommand::Kill if status.success() || was_terminated => {
                 ExitReason::Shutdown
             }
+            // The kill has completed the recycling, which must not count as a failure.
+            ChildCommand::Stop if self.is_time_over && was_killed(status) => ExitReason::Shutdown,
             ChildCommand::Kill if was_killed(status) => ExitReason::Killed,
             _ => ExitReason::Failed(Failure::passed_on(ProcessFailed { status })),
         }
