@@ -3,7 +3,8 @@
 use std::fmt;
 
 use tracing::Level;
-use treewarden_supervisor::{Child, Supervisor};
+use treewarden_runtime::Failure;
+use treewarden_supervisor::{Child, Need, Supervisor};
 use treewarden_testkit::LogCapture;
 
 use crate::common::{a_life, live, settle, system};
@@ -106,4 +107,40 @@ async fn settings_for_another_kind_of_child_are_logged() {
         app.start(&system()).await.unwrap();
         assert_eq!(messages(&log).len(), 1);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn errors_at_a_start_do_not_hide_a_panic() {
+    let log = LogCapture::start(Level::WARN);
+    let tree = Supervisor::dynamic("app").start(&system()).await.unwrap();
+    for number in 0..12 {
+        let session = Child::task("session", move |cx| async move {
+            let _not_ready = cx;
+            assert!(number < 11, "a bug");
+            Err::<(), _>(Failure::msg("reset"))
+        });
+        tree.start_child(session).await.unwrap_err();
+    }
+    assert!(messages(&log).iter().any(|line| line.contains("a bug")));
+}
+
+#[tokio::test(start_paused = true)]
+async fn warnings_are_limited_after_those_of_many_other_children() {
+    let log = LogCapture::start(Level::WARN);
+    let tree = Supervisor::dynamic("app").start(&system()).await.unwrap();
+    let others = (0..300).map(|number| format!("user-{number}"));
+    for id in others.chain(std::iter::repeat_n("session".to_owned(), 50)) {
+        let fails = Child::task(id, |cx| async move {
+            cx.ready();
+            Err::<(), _>(Failure::msg("reset"))
+        });
+        let waits = fails.waits_for(Need::probe("db", async || false));
+        tree.start_child(waits).await.unwrap();
+        settle().await;
+    }
+
+    // Ten are about the exits, and ten about the waits.
+    let mut lines = messages(&log);
+    lines.retain(|line| line.contains("/session#"));
+    assert_eq!(lines.len(), 20);
 }

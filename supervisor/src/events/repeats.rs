@@ -13,7 +13,8 @@ use treewarden_base::sync::MutexExt;
 const PERIOD: Duration = Duration::from_secs(60);
 /// The number of warnings of one kind that are logged in each period.
 const LOGGED_MAX: u64 = 10;
-/// The number of kinds that are counted in each period. Further kinds are always logged.
+/// The number of kinds that are counted in each period. A further kind replaces one that has
+/// not repeated. If all have, it is always logged.
 const KINDS_MAX: usize = 256;
 
 /// Returns a path without the numbers that tell children of one name apart.
@@ -73,6 +74,12 @@ impl Repeats {
             .iter_mut()
             .find(|known| known.what == what && known.path == path)
         else {
+            // The first entry stays, because it marks the beginning of the period.
+            if kinds.len() == KINDS_MAX
+                && let Some(single) = (1..KINDS_MAX).find(|at| kinds[*at].count == 1)
+            {
+                kinds.remove(single);
+            }
             if kinds.len() < KINDS_MAX {
                 kinds.push(Repeated {
                     path,

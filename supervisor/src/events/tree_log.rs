@@ -167,7 +167,12 @@ impl TreeLog {
                 reason if reason.is_orderly() => return true,
                 _ => "exited abnormally",
             },
+            Report::StartFailed {
+                reason: ExitReason::Panicked(_),
+                ..
+            } => "panicked",
             Report::StartFailed { .. } => "failed to start",
+            Report::Waiting { .. } => "waited for a dependency",
             Report::Stalled { .. } => "exceeded its time",
             Report::Hung { .. } => "hung",
             _ => return true,
