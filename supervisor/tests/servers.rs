@@ -256,3 +256,26 @@ async fn server_does_not_warn_of_a_dispatcher_that_it_inherits() {
     start(Supervisor::one_for_one("app").child(sub)).await;
     assert!(log.take().is_empty());
 }
+
+#[tokio::test(start_paused = true)]
+async fn full_copy_of_a_server_leaves_the_listener_to_another() {
+    let log = Log::default();
+    let accepted = log.clone();
+    let server = Child::server("server", backlog(2), move |number, _| {
+        accepted.note(number.to_string());
+        sleep(10 * SECOND)
+    });
+    let copy = |id| {
+        Supervisor::one_for_one(id)
+            .children_max(2)
+            .child(server.clone())
+    };
+    let _tree = start(
+        Supervisor::one_for_one("app")
+            .child(copy("a"))
+            .child(copy("b")),
+    )
+    .await;
+    sleep(SECOND).await;
+    assert_eq!(log.take(), "0 1");
+}

@@ -217,13 +217,6 @@ impl<L: Listener> Server<L> {
         };
         let runtime = runtime.as_ref().unwrap_or(&cell.work_runtime);
 
-        // Another copy of this child may be using the listener.
-        let mut listener = tokio::select! {
-            biased;
-            () = cx.cancelled() => return,
-            listener = self.listener.lock() => listener,
-        };
-
         // The connections are asked to return when this loop is stopped, killed or crashes.
         let stop_all = CancellationToken::new();
         let guard = stop_all.clone().drop_guard();
@@ -232,7 +225,7 @@ impl<L: Listener> Server<L> {
             let accepted = tokio::select! {
                 biased;
                 () = cx.cancelled() => return,
-                accepted = accept(&mut *listener, &cell, cx.path()) => accepted,
+                accepted = accept(&self.listener, &cell, cx.path()) => accepted,
             };
             let Some(connection) = accepted else {
                 // The end of the listener is no reason to interrupt its connections.
@@ -307,13 +300,16 @@ fn setting_of(core: &Core, cell: &SupervisorCell, path: &str) -> Option<Setting>
 ///
 /// Returns `None` if the listener has no more connections.
 async fn accept<L: Listener>(
-    listener: &mut L,
+    listener: &tokio::sync::Mutex<L>,
     cell: &SupervisorCell,
     path: &str,
 ) -> Option<L::Connection> {
     loop {
         vacancy(cell, path).await;
-        let error = match listener.accept().await {
+
+        // Another copy of this child may share the listener, and must get it while this one is full.
+        let accepted = listener.lock().await.accept().await;
+        let error = match accepted {
             Ok(connection) => return connection,
             Err(error) => error,
         };
