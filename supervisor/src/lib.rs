@@ -80,7 +80,9 @@
 //! # Guarantees
 //!
 //! - **Order.** Children start one at a time, each after the previous one has started. They stop in
-//!   reverse order, after the [intake and the work in flight](Tree::shutdown).
+//!   reverse order, after the [intake and the work in flight](Tree::shutdown). A
+//!   [recycled](Child::recycle) child starts again without waiting for its siblings. So does a
+//!   failed `one_for_one` child that the starting or stopping sibling [uses](Child::using).
 //! - **Restarts.** The old incarnation is cleaned up and dropped before the next one starts.
 //! - **References** stay valid when the actor or the supervisors above it restart.
 //! - **Messages.** A child that failed keeps its queued messages. The queued messages of siblings

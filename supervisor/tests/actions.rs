@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 use treewarden_runtime::{ActionOrder, Failure};
-use treewarden_supervisor::{Backoff, Child, Status, Supervisor, TaskContext, Tree};
+use treewarden_supervisor::{
+    Backoff, Child, Restart, Shutdown, Status, Supervisor, TaskContext, Tree,
+};
 
 use crate::common::{Log, Order, actor, failing, puppet, settle, system};
 
@@ -224,4 +226,38 @@ async fn offers_name_what_is_lost_permanently() {
     actor(&tree, "a").tell(Order::Fail).await.unwrap();
     settle().await;
     assert!(effect("/app/a").contains("removed permanently"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn restart_does_not_wait_for_a_loop_without_a_token() {
+    let patient = Shutdown::Timeout(Duration::from_secs(30));
+    let looping = || Child::spawned("loop", pending::<()>).shutdown(patient);
+    let app = Supervisor::one_for_one("app").child(looping());
+    let app = app.child(Supervisor::one_for_one("sub").child(looping()));
+    let tree = app.start(&system()).await.unwrap();
+
+    let began = tokio::time::Instant::now();
+    for path in ["/app/loop", "/app/sub"] {
+        let mut offered = tree.system().actions_at(path).into_iter();
+        let restart = offered.find(|action| action.verb == "restart").unwrap();
+        restart.act(ActionOrder::by("eve")).await.unwrap();
+        assert_eq!(began.elapsed(), Duration::ZERO, "{path}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn stop_says_what_a_restart_of_the_supervisor_does() {
+    let log = Log::default();
+    let app = Supervisor::one_for_one("app");
+    let listed = puppet("listed", &log).restart(Restart::Temporary);
+    let tree = app.child(listed).start(&system()).await.unwrap();
+    tree.start_child(puppet("added", &log)).await.unwrap();
+
+    for (path, expected) in [
+        ("/app/listed", "removed until its supervisor restarts"),
+        ("/app/added", "A restart of its supervisor removes it"),
+    ] {
+        let effect = tree.system().actions_at(path).pop().unwrap().effect;
+        assert!(effect.contains(expected), "{effect}");
+    }
 }

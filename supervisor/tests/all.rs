@@ -26,6 +26,7 @@ mod log;
 mod matrix;
 mod needs;
 mod one_shots;
+mod out_of_turn;
 mod partition;
 mod plans;
 mod pool;

@@ -219,3 +219,60 @@ async fn change_during_a_drain_is_rejected() {
     assert!(timeout(SECOND, tree.wait()).await.is_err(), "it runs");
     assert!(matches!(changed, Err(AdminError::ShuttingDown)));
 }
+
+#[tokio::test(start_paused = true)]
+async fn added_child_refuses_asks_until_it_is_started() {
+    let log = Log::default();
+    let app = Supervisor::one_for_one("app");
+    let tree = app.clone().start(&system()).await.unwrap();
+    let sub = Supervisor::one_for_one("sub").child(puppet("b", &log));
+    let changed = app.child(puppet("a", &log)).child(sub);
+    tree.change(changed).await.unwrap();
+
+    for (id, path) in [("a", "a"), ("sub", "sub/b")] {
+        let child = actor(&tree, path);
+        let asked = timeout(SECOND, child.ask(Order::Count)).await;
+        assert!(matches!(asked, Ok(Err(_))), "{path}: {asked:?}");
+        tree.restart_child(id).await.unwrap();
+        assert_eq!(child.ask(Order::Count).await, Ok(1));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn change_rejects_the_id_of_another_kind_of_child() {
+    let log = Log::default();
+    let app = || Supervisor::one_for_one("app");
+    let running = app().child(puppet("worker", &log));
+    let running = running.child(Supervisor::one_for_one("sub"));
+    let tree = running.start(&system()).await.unwrap();
+    tree.spawn("loop", std::future::pending::<()>);
+    settle().await;
+
+    let subtree = Supervisor::one_for_one("worker").into();
+    for child in [subtree, puppet("sub", &log), puppet("loop", &log)] {
+        let changed = tree.change(app().child(child)).await;
+        assert!(changed.is_err(), "{changed:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn listed_child_of_a_dynamic_supervisor_is_not_missing() {
+    let log = Log::default();
+    let app = Supervisor::dynamic("app").child(puppet("a", &log));
+    let tree = app.clone().start(&system()).await.unwrap();
+    let changed = tree.change(app.child(puppet("b", &log))).await.unwrap();
+    assert_eq!(changed.changed, ["a".into()]);
+    assert_eq!(changed.missing, ["b".into()]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn handle_of_another_supervisor_names_no_child() {
+    let log = Log::default();
+    let app = Supervisor::one_for_one("app").child(puppet("db", &log));
+    let app = app.child(Supervisor::dynamic("sessions"));
+    let tree = app.start(&system()).await.unwrap();
+    let sessions = tree.supervisor("sessions").unwrap();
+    let session = sessions.start_child(puppet("s", &log)).await.unwrap();
+    let refused = tree.terminate_child(&session).await;
+    assert!(matches!(refused, Err(AdminError::NotFound)), "{refused:?}");
+}

@@ -83,7 +83,7 @@ async fn child_that_fails_during_the_drain_is_restarted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn group_failure_during_the_drain_ends_it() {
+async fn work_keeps_its_time_after_a_group_failure_in_the_drain() {
     let tree = with_store(Supervisor::one_for_all("app")).await;
     let store = actor(&tree, "store");
     tree.spawn_once("idle", pending::<()>());
@@ -91,7 +91,7 @@ async fn group_failure_during_the_drain_ends_it() {
         sleep(SECOND).await;
         store.tell(Order::Fail).await
     });
-    let expected = "ended (shutdown) after 1s\n/app/idle#1 was dropped without its shutdown time";
+    let expected = "ended (shutdown) after 5s\n/app/idle#1 did not stop within 5s; killed";
     assert_eq!(tree.shutdown().await.to_string(), expected);
 }
 
@@ -303,4 +303,21 @@ async fn follow_up_work_without_a_timeout_keeps_the_other_children() {
     step(tree.clone(), 4);
     let report = tree.shutdown().await;
     assert!(report.is_clean() && report.took == 500 * SECOND, "{report}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn follow_up_job_can_use_the_children_for_its_own_time() {
+    let tree = with_store(Supervisor::one_for_one("app")).await;
+    let parent = tree.clone();
+    tree.spawn_once("request", async move {
+        sleep(4 * SECOND).await;
+        let store = actor(&parent, "store");
+        let job = async move {
+            sleep(2 * SECOND).await;
+            store.ask(Order::Count).await
+        };
+        parent.spawn_once("job", job).shutdown(DRAIN);
+    });
+    let report = tree.shutdown().await;
+    assert!(report.is_clean() && report.took == 6 * SECOND, "{report}");
 }

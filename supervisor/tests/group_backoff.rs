@@ -100,3 +100,19 @@ async fn terminated_child_stays_stopped_if_a_later_one_fails_in_the_backoff() {
     sleep(2 * BACKOFF).await;
     assert_eq!(log.take(), "+c -c +c -c +slow +c");
 }
+
+#[tokio::test(start_paused = true)]
+async fn child_that_fails_before_its_turn_keeps_its_queue_and_history() {
+    let log = Log::default();
+    let slow = crate::common::slow_to_stop("slow", Duration::from_secs(5));
+    let app = Supervisor::one_for_all("app").children([puppet("a", &log), puppet("b", &log), slow]);
+    let tree = app.start(&system()).await.unwrap();
+
+    let b = actor(&tree, "b");
+    for order in [Order::Busy(Duration::from_secs(1)), Order::Fail] {
+        b.tell(order).await.unwrap();
+    }
+    actor(&tree, "a").tell(Order::Fail).await.unwrap();
+    assert_eq!(b.ask(Order::Count).await, Ok(1));
+    assert_eq!(tree.inspect().children[1].last_exits.len(), 1);
+}

@@ -195,3 +195,12 @@ async fn incarnation_sees_the_exit_of_the_one_that_it_has_waited_for() {
     assert_eq!(seen.recv().await, Some(false));
     assert_eq!(seen.recv().await, Some(true));
 }
+
+#[tokio::test(start_paused = true)]
+async fn dynamic_supervisor_abandons_a_child_that_hangs_in_its_start() {
+    let tree = start_abandoning(Supervisor::dynamic("app")).await;
+    let child = Child::custom("deaf", |_| Ok(Box::new(Deaf(None))));
+    let child = child.start_timeout(SECOND).shutdown(Shutdown::Infinity);
+    assert!(timeout(10 * SECOND, tree.start_child(child)).await.is_err());
+    assert!(timeout(60 * SECOND, tree.shutdown()).await.is_ok());
+}

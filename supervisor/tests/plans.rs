@@ -118,7 +118,7 @@ async fn dropped_plan_does_not_affect_later_restarts() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn stop_of_a_child_in_its_backoff_reports_the_lost_queues() {
+async fn stop_of_a_child_in_its_backoff_keeps_the_queues_of_its_group() {
     let log = Log::default();
     let a = puppet("a", &log).backoff(Backoff::constant(SECOND));
     let children = [a, puppet("writer", &log).drain(true)];
@@ -128,5 +128,69 @@ async fn stop_of_a_child_in_its_backoff_reports_the_lost_queues() {
     writer.tell(Order::Note("queued")).await.unwrap();
 
     let report = ShutdownPlan::new().child("a").run(&tree).await;
+    assert!(report.is_clean(), "{report}");
+    assert!(log.take().ends_with("+writer queued -writer"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn group_restarts_without_a_child_that_is_stopped_in_its_backoff() {
+    for app in [
+        Supervisor::one_for_all("app"),
+        Supervisor::rest_for_one("app"),
+    ] {
+        let log = Log::default();
+        let http = puppet("http", &log).backoff(Backoff::constant(60 * SECOND));
+        let tree = start(app.children([http, puppet("db", &log)])).await;
+        fail(tree.clone(), "http").await;
+        log.take();
+
+        let plan = ShutdownPlan::new().child("http").phase("wait", 9 * SECOND);
+        plan.action("wait", sleep(SECOND)).run(&tree).await;
+        assert_eq!(log.take(), "+db -db");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn loop_that_is_stopped_in_its_backoff_is_unfinished() {
+    let writer = slow_to_stop("writer", SECOND).backoff(Backoff::constant(60 * SECOND));
+    let tree = start(Supervisor::one_for_one("app").child(writer)).await;
+    assert!(tree.system().kill_at("/app/writer"));
+    settle().await;
+    let report = ShutdownPlan::new().child("writer").run(&tree).await;
     assert_eq!(report.tree.unfinished, ["/app/writer".into()]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn child_that_is_gone_by_its_step_counts_as_stopped() {
+    let sub = Supervisor::one_for_one("sub").child(puppet("a", &Log::default()));
+    let tree = start(Supervisor::one_for_one("app").child(sub)).await;
+    tree.spawn("consumer", || sleep(SECOND));
+    settle().await;
+    let plan = ShutdownPlan::new().action("wait", sleep(2 * SECOND));
+    let report = plan
+        .phase("stop", SECOND)
+        .child("consumer")
+        .run(&tree)
+        .await;
+    assert!(report.is_clean(), "{report}");
+
+    let report = ShutdownPlan::new().child("sub/a").run(&tree).await;
+    assert!(report.is_clean(), "{report}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn step_does_not_use_up_the_grace_period_of_the_shutdown() {
+    let tree = start(Supervisor::one_for_one("app")).await;
+    tree.spawn("writer", async || {
+        sleep(5 * SECOND).await;
+        sleep(2 * SECOND).await;
+    });
+    tree.spawn("poll", async || {
+        for _ in 0..1000 {
+            sleep(SECOND / 10).await;
+        }
+    });
+    sleep(SECOND).await;
+    let report = ShutdownPlan::new().child("poll").run(&tree).await;
+    assert_eq!(report.tree.dropped, ["/app/poll".into()]);
 }

@@ -637,3 +637,19 @@ async fn refused_resize_of_a_dynamic_pool_leaves_its_workers_alone() {
     assert!(matches!(refused, Err(AdminError::Dynamic)), "{refused:?}");
     assert_eq!((workers.count(), &*log.take()), (3, ""));
 }
+
+#[tokio::test(start_paused = true)]
+async fn resize_starts_the_workers_that_a_change_has_added() {
+    for size in [3, 4, 6] {
+        let log = Log::default();
+        let (tree, workers) = start(&system(), &pool(&log, 2)).await;
+        drop(workers);
+        let larger = pool(&log, 4);
+        let supervisor = tree.supervisor("pool").unwrap();
+        supervisor.change(larger.child()).await.unwrap();
+
+        let workers = larger.find::<Order>(&tree).unwrap();
+        workers.resize(size).await.unwrap();
+        assert_eq!(supervisor.count_children().await.unwrap().active, size);
+    }
+}

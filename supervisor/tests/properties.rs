@@ -67,6 +67,8 @@ struct Seen {
     is_live: bool,
     is_told_to_end: bool,
     is_renewed: bool,
+    /// Whether its start has timed out. A start that is out of turn is then killed out of turn.
+    is_overdue: bool,
     /// Whether the child has started, and has neither exited permanently nor been terminated since.
     should_run: bool,
     /// Whether its latest incarnation has failed, so that a group may wait for it.
@@ -76,9 +78,9 @@ struct Seen {
 }
 
 impl Seen {
-    fn is_intake(&self) -> bool {
+    fn stops_in_turn(&self) -> bool {
         let extras = self.spec.extras.as_ref();
-        extras.is_some_and(|extras| extras.is_intake)
+        !self.is_overdue && !extras.is_some_and(|extras| extras.is_intake)
     }
 
     /// Returns whether a restart would lose or repeat the child's work.
@@ -211,7 +213,11 @@ impl World {
             is_intake: true,
             ..Extras::default()
         });
-        let extras = pick(random, &[needs, alone, recycled, intake]);
+        let user = Arc::new(Extras {
+            uses: vec![format!("child{}", random.up_to(number + 1)).into()],
+            ..Extras::default()
+        });
+        let extras = pick(random, &[needs, alone, recycled, intake, user]);
 
         // Only a few specifications are invalid.
         let may_be_significant =
@@ -302,7 +308,7 @@ impl World {
         (!stale.is_empty()).then(|| pick(&mut self.random, &stale))
     }
 
-    /// Deletes a child and adds it again, which moves it to the end of the start order.
+    /// Deletes a child and adds it again, which moves it in the start order.
     fn replace(&mut self) {
         let number = self.random.up_to(2);
         let spec = Box::new(self.spec(number));
@@ -545,6 +551,7 @@ impl World {
             is_live: true,
             is_told_to_end: false,
             is_renewed: false,
+            is_overdue: false,
             should_run: before.is_some_and(|seen| seen.should_run),
             has_failed: false,
             has_seen_failure: false,
@@ -582,6 +589,7 @@ impl World {
                     seen.has_seen_failure = true;
                 }
             }
+            Report::Stalled { starting: true, .. } => seen.is_overdue = true,
             Report::Escalated { .. } => self.is_ending = true,
             Report::AutoShutdown { .. } if !self.is_ending => {
                 self.is_ending = true;
@@ -678,9 +686,9 @@ impl World {
                 "a job is not stopped for a failure that came before it"
             );
         }
-        if in_order && !seen.is_intake() {
+        if in_order && seen.stops_in_turn() {
             let ending = |(key, seen): (&ChildKey, &Seen)| {
-                *key != child && seen.is_live && seen.is_told_to_end && !seen.is_intake()
+                *key != child && seen.is_live && seen.is_told_to_end && seen.stops_in_turn()
             };
             assert!(
                 !self.children.iter().any(ending),

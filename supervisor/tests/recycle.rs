@@ -1,6 +1,6 @@
 //! Recycling: periodic restarts of children that have not failed.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
@@ -447,4 +447,61 @@ async fn job_that_completes_as_it_is_recycled_is_not_repeated() {
         assert_eq!(event.to_string(), "/app/job exited: normal");
         assert_eq!(runs.load(Ordering::SeqCst), 1);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn child_that_cannot_start_after_recycling_passes_its_turn_on() {
+    let log = Log::default();
+    let failures = Arc::new(Mutex::new(0));
+    let broken = failing("broken", &log, &failures).backoff(Backoff::constant(60 * SECOND));
+    let broken = broken.recycle(Recycle::new().age(SECOND));
+    let store = puppet("store", &log).recycle(Recycle::new().age(10 * SECOND));
+    let tree = start(Supervisor::one_for_one("app").children([broken, store])).await;
+    *failures.lock().unwrap() = u32::MAX;
+    sleep(60 * SECOND).await;
+    assert!(actor(&tree, "store").incarnation() > 3);
+}
+
+#[test]
+fn memory_measurement_may_look_up_an_actor() {
+    // A deadlock would block the runtime, so the test waits on another thread.
+    let (done, is_done) = mpsc::channel();
+    let scenario = async move {
+        let system = system();
+        let was_found = Arc::new(AtomicBool::new(false));
+        let shared = (system.clone(), was_found.clone());
+        let recycle = Recycle::new().memory(1, move || {
+            let (system, was_found) = &shared;
+            let found = system.actor::<Order>("/app/store");
+            was_found.store(found.is_ok(), Ordering::SeqCst);
+            0
+        });
+        let store = puppet("store", &Log::default()).recycle(recycle);
+        let app = Supervisor::one_for_one("app").child(store);
+        let tree = app.start(&system).await.unwrap();
+        sleep(2 * SECOND).await;
+        tree.shutdown().await;
+        done.send(was_found.load(Ordering::SeqCst)).unwrap();
+    };
+    std::thread::spawn(move || {
+        let mut builder = tokio::runtime::Builder::new_current_thread();
+        let runtime = builder.enable_time().start_paused(true).build().unwrap();
+        runtime.block_on(scenario);
+    });
+    assert_eq!(is_done.recv_timeout(10 * SECOND), Ok(true));
+}
+
+#[tokio::test(start_paused = true)]
+async fn changed_policy_applies_to_a_running_child() {
+    let app = |child: Child| Supervisor::one_for_one("app").child(child);
+    let a = puppet("a", &Log::default());
+    let tree = start(app(a.clone())).await;
+
+    // The age counts from the child's start, however often the policy is set.
+    let a = a.recycle(Recycle::new().age(10 * SECOND));
+    for _ in 0..15 {
+        tree.change(app(a.clone())).await.unwrap();
+        sleep(SECOND).await;
+    }
+    assert_eq!(actor(&tree, "a").incarnation(), 2);
 }

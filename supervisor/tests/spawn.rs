@@ -298,3 +298,24 @@ async fn job_that_returns_while_its_group_stops_is_not_repeated() {
     assert!(matches!(job.await, ExitReason::Normal));
     assert_eq!(runs.load(Ordering::SeqCst), 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn future_that_is_aborted_before_its_start_never_runs() {
+    let log = crate::common::Log::default();
+    let slow = crate::common::slow_to_stop("slow", Duration::from_secs(2));
+    let app = Supervisor::one_for_one("app").child(slow);
+    let tree = app.start(&system()).await.unwrap();
+
+    let spawn_and_abort = async {
+        let log = log.clone();
+        let job = tree.spawn_with_token("job", move |_| {
+            log.note("ran");
+            async {}
+        });
+        job.abort();
+        job.await
+    };
+    let (stopped, _) = tokio::join!(tree.terminate_child("slow"), spawn_and_abort);
+    stopped.unwrap();
+    assert_eq!(log.take(), "");
+}

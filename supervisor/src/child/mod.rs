@@ -416,7 +416,8 @@ impl Child {
     }
 
     /// Creates a child of a custom kind. The blueprint is called when the child is added to a
-    /// supervisor, and must not start anything. If the blueprint fails, the child is rejected.
+    /// supervisor, and must not start anything. That supervisor may be locked, so the blueprint must
+    /// not look up or inspect children either. If the blueprint fails, the child is rejected.
     #[track_caller]
     pub fn custom<F>(id: impl Into<Arc<str>>, blueprint: F) -> Self
     where
@@ -431,7 +432,8 @@ impl Child {
     }
 
     pub(crate) fn supervisor(supervisor: Supervisor) -> Self {
-        let spec = ChildSpec::supervisor(supervisor.id.clone());
+        let mut spec = ChildSpec::supervisor(supervisor.id.clone());
+        spec.inherit_uses(supervisor.children.iter().map(|child| &child.spec));
         Child {
             blueprint: contained(&spec, move |context, place| {
                 supervisor::SupervisorKind::build(&supervisor, context, place)

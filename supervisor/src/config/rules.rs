@@ -60,7 +60,9 @@ impl Part {
         match self {
             Self::Any => true,
             Self::Name(wanted) => wanted == name || wanted == without_number,
-            Self::Variable(wanted) => *wanted == as_variable(without_number),
+            Self::Variable(wanted) => {
+                *wanted == as_variable(name) || *wanted == as_variable(without_number)
+            }
         }
     }
 }

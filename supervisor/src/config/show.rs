@@ -138,11 +138,13 @@ fn add_branch(path: &str, branches: &HashMap<&str, Branch<'_>>, sections: &mut V
     }
 }
 
-/// Adds the rules that reach below a dynamic supervisor, whose future children have no nodes.
+/// Adds the rules that reach below a dynamic supervisor or a pool, whose future children have no
+/// nodes.
 fn add_future_children(nodes: &[Node], rules: &[Rule], sections: &mut Vec<Section>) {
     let tree_end = sections.len();
     for rule in rules {
-        let is_open = |node: &&Node| node.is_dynamic && rule.path.is_below(&node.path);
+        let is_open =
+            |node: &&Node| (node.is_dynamic || node.is_resizable) && rule.path.is_below(&node.path);
         let Some(supervisor) = nodes.iter().find(is_open) else {
             continue;
         };

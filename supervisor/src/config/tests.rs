@@ -645,3 +645,38 @@ async fn variable_overrides_the_section_of_a_future_child() {
     assert!(section.starts_with("mailbox = 7"), "{shown}");
     assert_eq!(section.lines().count(), 1, "{shown}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn root_pool_keeps_its_configured_size_in_a_change() {
+    let config = read("[tree.\"/payments\"]\nworkers = 1", &[]).expect("it is right");
+    let root = payments().child().configured(&config);
+    let tree = root.start(&System::new("test")).await.expect("it starts");
+    let changed = tree.change(payments().child()).await.expect("it is valid");
+    assert_eq!(changed.missing, []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn variable_reaches_an_id_that_ends_with_a_number() {
+    let config = read("", &[("SHOP__TREE__SHOP__SHARD_1__SHUTDOWN", "1s")]).expect("it is right");
+    let shard = Child::future("shard#1", std::future::pending::<()>);
+    let root = Supervisor::one_for_one("shop")
+        .child(shard)
+        .configured(&config);
+    root.start(&System::new("test")).await.expect("it starts");
+}
+
+#[tokio::test(start_paused = true)]
+async fn configuration_of_a_subtree_is_reported_as_ignored() {
+    let log = treewarden_testkit::LogCapture::start(tracing::Level::WARN);
+    let config = read("", &[]).expect("it is right");
+    let root = Supervisor::one_for_one("shop").child(payments().child().configured(&config));
+    root.start(&System::new("test")).await.expect("it starts");
+    assert!(format!("{:?}", log.lines()).contains("is ignored"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn show_includes_the_rules_for_future_workers() {
+    let toml = "[tree.\"/shop/payments\"]\nworkers = 1\n[tree.\"/shop/payments/*\"]\nmailbox = 5";
+    let shown = read(toml, &[]).unwrap().show(&shop()).unwrap();
+    assert!(shown.contains("/payments/*\"]\nmailbox = 5"), "{shown}");
+}

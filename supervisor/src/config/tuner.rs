@@ -50,6 +50,8 @@ pub(super) struct Node {
     kind: &'static str,
     pub(super) is_supervisor: bool,
     pub(super) is_dynamic: bool,
+    /// Whether this is the supervisor of a pool or of partitions.
+    pub(super) is_resizable: bool,
     /// Whether this is one of several identical children.
     pub(super) is_equal: bool,
     pub(super) settings: Vec<Shown>,
@@ -152,6 +154,7 @@ impl Tuner {
             kind: fields::kind_of(child),
             is_supervisor: child.spec.role == ChildRole::Supervisor,
             is_dynamic: false,
+            is_resizable: false,
             is_equal,
             settings,
         };
@@ -175,6 +178,7 @@ impl Tune for Tuner {
             kind: "a supervisor",
             is_supervisor: true,
             is_dynamic: supervisor.flags.strategy == Strategy::Dynamic,
+            is_resizable: supervisor.equal.is_some(),
             is_equal: false,
             settings,
         };

@@ -118,8 +118,9 @@ pub(crate) struct SupervisorCell {
     pub(crate) grace: Mutex<Option<Arc<GracePeriod>>>,
     /// Whether the parent is stopping this incarnation because of a failure.
     pub(crate) parent_has_failure: AtomicBool,
-    /// Whether the parent is stopping this incarnation in order to recycle it or an ancestor.
-    pub(crate) is_recycled: AtomicBool,
+    /// Whether the parent is stopping this incarnation only to replace it or an ancestor, for
+    /// recycling or for an operator's restart.
+    pub(crate) is_replaced: AtomicBool,
     /// The number of shutdown plans that are running on this supervisor.
     plans: AtomicUsize,
     /// Whether no incarnation can follow this one.
@@ -152,6 +153,9 @@ impl SupervisorCell {
         dispatcher: Dispatcher,
         parent: Option<(Arc<dyn Observer>, &ChildSite<'_>)>,
     ) -> Result<Arc<SupervisorCell>, StartError> {
+        if parent.is_some() && supervisor.tune.is_some() {
+            tracing::warn!(target: LOG_TARGET, %path, "the configuration of {path} is ignored; call `configured` on the root of the tree");
+        }
         let supervisor = tuned(log.tune(), &path, supervisor);
 
         // The jitter seed only has to differ between supervisors and between processes.
@@ -193,7 +197,7 @@ impl SupervisorCell {
             overruns: AtomicU64::new(0),
             grace: Mutex::default(),
             parent_has_failure: AtomicBool::new(false),
-            is_recycled: AtomicBool::new(false),
+            is_replaced: AtomicBool::new(false),
             plans: AtomicUsize::new(0),
             abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
             pool_handles: Mutex::default(),
@@ -420,6 +424,13 @@ impl SupervisorCell {
     pub(crate) fn begin_grace_period(&self) {
         let new = || Arc::new(GracePeriod::new());
         self.grace.locked().get_or_insert_with(new);
+    }
+
+    /// Gives the shutdown that follows a plan a whole grace period, which a step may have used up.
+    pub(crate) fn renew_grace_period(&self) {
+        if let Some(period) = &mut *self.grace.locked() {
+            *period = Arc::new(period.renewed());
+        }
     }
 
     /// Returns the grace period of the outermost shutdown that includes this supervisor, if any.

@@ -49,7 +49,7 @@ pub(crate) fn spawn(cell: Arc<SupervisorCell>, number: u64) {
     }
     *cell.grace.locked() = None;
     cell.parent_has_failure.store(false, Ordering::SeqCst);
-    cell.is_recycled.store(false, Ordering::SeqCst);
+    cell.is_replaced.store(false, Ordering::SeqCst);
     cell.set_starting();
 
     // This comes last, because the steps above would discard a request to shut down.

@@ -15,6 +15,8 @@ impl<H, R: Reason> Machine<H, R> {
         match request {
             Request::StartChild { spec, handle } => match self.admit(*spec, handle) {
                 Ok(child) => {
+                    self.place_before_users(child);
+
                     // A failed start removes the child again. After a failed `RestartChild`, the
                     // child stays.
                     self.activity = Activity::StartForCall {
@@ -46,6 +48,9 @@ impl<H, R: Reason> Machine<H, R> {
                     Some(Status::AwaitingGroup) => self.reply(call, Ok(Answer::Done)),
                     Some(Status::Restarting) => self.reply(call, Err(AdminError::Restarting)),
                     _ => self.handle_request(call, Request::TerminateAlone(child), now),
+                }
+                if let Activity::TerminateForCall { is_for_restart, .. } = &mut self.activity {
+                    *is_for_restart = true;
                 }
             }
             Request::RestartChild(target) => match self.find_without_instance(&target) {

@@ -54,6 +54,11 @@ impl Backoff {
     }
 
     /// Creates a constant delay without jitter.
+    ///
+    /// A run of twice the delay counts as healthy. With a short delay, set
+    /// [`reset_after`](Self::reset_after) above the length of a failing run, or
+    /// [`max_consecutive`](Self::max_consecutive) and [`give_up_after`](Self::give_up_after) never
+    /// apply.
     #[must_use]
     pub fn constant(delay: Duration) -> Self {
         Backoff {

@@ -25,8 +25,8 @@ pub struct Changed {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Applies new settings and child specifications. Call it only while no child is being started
-    /// or stopped, so that a restart in progress finishes under the old rules.
+    /// Applies new settings and child specifications. Call it only while the supervisor is idle, so
+    /// that a restart in progress finishes under the old rules.
     ///
     /// The restart log is kept, and the new limit applies to it from the next restart.
     ///
@@ -118,6 +118,12 @@ impl<H, R: Reason> Machine<H, R> {
             .and_then(|child| child.spec.extras.as_ref());
         if learned.is_some_and(|extras| extras.has_spawned_work) {
             spec.extras_mut().has_spawned_work = true;
+        }
+
+        // The child keeps its factory, and therefore its dependencies.
+        let uses = learned.map_or(&[][..], |extras| &extras.uses);
+        if spec.uses() != uses {
+            spec.extras_mut().uses = uses.to_vec();
         }
         self.children.set_spec(key, spec);
     }

@@ -276,6 +276,10 @@ struct LinkedChild<H, R> {
 pub(crate) struct Children<H, R> {
     slots: Vec<LinkedChild<H, R>>,
     by_id: HashMap<Arc<str>, u32>,
+    /// How often the children use each ID. No child needs to have that ID.
+    uses_by_id: HashMap<Box<str>, usize>,
+    /// The serial number of a new slot.
+    first_serial: u32,
     first: u32,
     last: u32,
     ranks_given: u32,
@@ -295,10 +299,12 @@ pub(crate) struct Children<H, R> {
 }
 
 impl<H, R> Children<H, R> {
-    pub(crate) fn new(ids_are_unique: bool) -> Self {
+    pub(crate) fn new(ids_are_unique: bool, first_serial: u32) -> Self {
         Children {
             slots: Vec::new(),
             by_id: HashMap::new(),
+            uses_by_id: HashMap::new(),
+            first_serial,
             first: NONE,
             last: NONE,
             ranks_given: 0,
@@ -379,7 +385,7 @@ impl<H, R> Children<H, R> {
                     .ok()
                     .filter(|index| *index != NONE)?;
                 self.slots.push(LinkedChild {
-                    serial: 0,
+                    serial: self.first_serial,
                     earlier: NONE,
                     later: NONE,
                     rank: 0,
@@ -395,6 +401,9 @@ impl<H, R> Children<H, R> {
 
         if self.ids_are_unique {
             self.by_id.insert(spec.id.clone(), index);
+            for id in spec.used_ids() {
+                *self.uses_by_id.entry(id.into()).or_default() += 1;
+            }
         }
         self.len += 1;
         self.supervisors += usize::from(spec.role == ChildRole::Supervisor);
@@ -454,10 +463,25 @@ impl<H, R> Children<H, R> {
         }
         if self.ids_are_unique {
             self.by_id.remove(&child.spec.id);
+            child.spec.used_ids().for_each(|id| self.forget_use(id));
         }
         self.len -= 1;
         self.supervisors -= usize::from(child.spec.role == ChildRole::Supervisor);
         Some(child)
+    }
+
+    fn forget_use(&mut self, id: &str) {
+        match self.uses_by_id.get_mut(id) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => {
+                self.uses_by_id.remove(id);
+            }
+        }
+    }
+
+    /// Returns whether any child uses the sibling with this ID.
+    pub(super) fn is_used(&self, id: &str) -> bool {
+        self.uses_by_id.contains_key(id)
     }
 
     /// Sets a child's status. This is the only place where it changes. A stale key has no effect.
@@ -499,7 +523,8 @@ impl<H, R> Children<H, R> {
         }
     }
 
-    /// Replaces a child's specification with one that has the same ID. A stale key has no effect.
+    /// Replaces a child's specification with one that has the same ID and the same `uses`. A stale
+    /// key has no effect.
     pub(crate) fn set_spec(&mut self, key: ChildKey, spec: ChildSpec) {
         let Some(child) = self.get_mut(key) else {
             return;
@@ -672,7 +697,7 @@ mod tests {
 
     #[test]
     fn start_order_survives_removal_and_reuse_of_slots() {
-        let mut children = Children::new(true);
+        let mut children = Children::new(true, 0);
         let add =
             |children: &mut Children<(), ()>, id: &str| children.push(ChildSpec::worker(id), ());
         let keys: Vec<_> = ["a", "b", "c"]
@@ -701,7 +726,7 @@ mod tests {
 
     #[test]
     fn ranks_keep_start_order_after_the_counter_overflows() {
-        let mut children = Children::new(true);
+        let mut children = Children::new(true, 0);
         let mut keys = Vec::new();
         for id in ["a", "b", "c", "d"] {
             children.ranks_given = children.ranks_given.max(u32::MAX - 3);

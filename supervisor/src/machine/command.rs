@@ -30,6 +30,8 @@ pub(crate) enum TimerSubject {
     Renewal(ChildKey),
     /// The deadline of intake that was asked to stop.
     Intake(ChildKey),
+    /// The deadline of a start that is out of turn.
+    Start(ChildKey),
 }
 
 /// The visible state of a child's address while no incarnation is running.

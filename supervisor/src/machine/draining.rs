@@ -3,7 +3,8 @@
 //!
 //! 1. **Intake** is asked to stop, all at once. These are the children that bring in new work.
 //! 2. **Work in flight** drains. It consists of the one-shot futures, which the driver keeps. After
-//!    a failure the driver drops them instead, because nothing has asked them to return.
+//!    a failure outside a shutdown the driver drops them instead, because nothing has asked them to
+//!    return.
 //! 3. **The other children** stop; see `ending` and `groups`. If one of them leaves new work
 //!    behind, step 2 is repeated before the next one stops.
 //!
@@ -29,7 +30,7 @@ pub(crate) enum DrainCommand {
     StopWork,
     /// Send `WorkAwaited` when no work is in flight, or when the present work has had its time.
     AwaitWork,
-    /// Drop the work in flight, because a group restarts.
+    /// Drop the work in flight because a group restarts, unless a shutdown has promised it its time.
     DropWork,
     /// Let this child accept messages after its drain, because the supervisor will be restarted.
     AwaitRestart { child: ChildKey },

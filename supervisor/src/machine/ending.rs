@@ -27,7 +27,7 @@ impl<H, R: Reason> Machine<H, R> {
             Activity::RestartOne { child } => Some(child),
             Activity::StopGroup { stopping, .. } => Some(stopping),
             Activity::StartForCall { call, child, .. }
-            | Activity::TerminateForCall { call, child } => {
+            | Activity::TerminateForCall { call, child, .. } => {
                 self.reply(call, Err(AdminError::ShuttingDown));
                 Some(child)
             }
@@ -78,7 +78,9 @@ impl<H, R: Reason> Machine<H, R> {
                 Some(Status::Restarting | Status::AwaitingGroup) => {
                     self.command_drain(DrainCommand::CancelRestart { child })
                 }
-                Some(Status::Starting) => is_unreached = is_own_restart,
+                Some(Status::Starting) if !self.is_out_of_turn(child) => {
+                    is_unreached = is_own_restart
+                }
                 Some(Status::Stopped) if is_unreached && !self.is_held(child) => {
                     self.command_drain(DrainCommand::CancelRestart { child })
                 }

@@ -1,6 +1,7 @@
 //! Rarely used child settings. They are stored behind one pointer, so other children use no memory
 //! for them.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::{ChildSpec, Machine, Reason, Shutdown, Status, Strategy};
@@ -24,6 +25,8 @@ pub struct Extras {
     pub stands_alone: bool,
     /// The child's dependencies. A restart waits while one of them is unavailable.
     pub needs: Vec<Need>,
+    /// The paths of the children whose references the child, or a descendant of it, receives.
+    pub uses: Vec<Arc<str>>,
     /// When the child is restarted although it has not failed.
     pub recycle: Option<Recycle>,
     /// Whether the child is a spawned future.
@@ -42,7 +45,7 @@ pub struct Extras {
 impl ChildSpec {
     /// Returns the rarely used settings for modification, and creates them if necessary.
     pub(crate) fn extras_mut(&mut self) -> &mut Extras {
-        std::sync::Arc::make_mut(self.extras.get_or_insert_default())
+        Arc::make_mut(self.extras.get_or_insert_default())
     }
 
     /// Sets the shutdown explicitly. For a spawned future, such a setting is exact.

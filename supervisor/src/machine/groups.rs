@@ -8,8 +8,8 @@ use super::settling::Settles;
 use super::stopping::Stopping;
 use super::supervisor::{Activity, AfterGroupStop};
 use super::{
-    Child, ChildKey, Command, ExitCause, ExitClass, Machine, Mark, Reason, Restart, Status,
-    Strategy,
+    Child, ChildKey, ChildSpec, Command, ExitCause, ExitClass, Machine, Mark, QueueFate, Reason,
+    Restart, Status, Strategy,
 };
 
 impl<H, R: Reason> Machine<H, R> {
@@ -95,6 +95,11 @@ impl<H, R: Reason> Machine<H, R> {
             let unhandled_exit = self
                 .visit(key)
                 .and_then(|child| child.ended_with.as_ref().map(R::class));
+            let queue: fn(&ChildSpec) -> QueueFate = if self.has_unhandled_failure(key) {
+                |spec| spec.queue_on_own_restart
+            } else {
+                |spec| spec.queue_on_group_restart
+            };
 
             // If the child has to be awaited, its exit resumes this loop.
             match self.stop(key, self.restart_in_group(key), now) {
@@ -106,10 +111,10 @@ impl<H, R: Reason> Machine<H, R> {
                     };
                     return;
                 }
-                // The child's unhandled exit counts as this stop. Its address and its queue are
-                // therefore treated like those of a sibling that was stopped.
+                // The child's unhandled exit counts as this stop. It is treated like a sibling that
+                // was stopped, except that a failed child keeps its queue by default.
                 Stopping::Done if unhandled_exit.is_some() => {
-                    self.leave_in_group(key, unhandled_exit, now)
+                    self.leave_in_group(key, unhandled_exit, queue, now)
                 }
                 // The child has been stopped since the failure; see `include_stopped`.
                 Stopping::Done if self.is_stopped(key) => {}
@@ -119,10 +124,7 @@ impl<H, R: Reason> Machine<H, R> {
 
         match then {
             AfterGroupStop::Start | AfterGroupStop::Resume => {
-                let first = match self.flags.strategy {
-                    Strategy::RestForOne => Some(origin),
-                    _ => self.children.first(),
-                };
+                let first = self.first_in_group(origin);
                 self.start_group_from(first, now);
             }
             // The end of the origin's pause stops the group once more, and then starts it.
@@ -139,14 +141,28 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Returns the earliest child in the restart group of `origin`.
+    pub(super) fn first_in_group(&self, origin: ChildKey) -> Option<ChildKey> {
+        match self.flags.strategy {
+            Strategy::RestForOne => Some(origin),
+            _ => self.children.first(),
+        }
+    }
+
     /// Returns whether `key` is the earliest child in the restart group of `origin`.
     fn is_group_end(&self, key: ChildKey, origin: ChildKey) -> bool {
         self.flags.strategy == Strategy::RestForOne && key == origin
     }
 
     /// Handles the exit of a sibling that a group restart stopped. `exit` is `None` if the sibling
-    /// declined to start.
-    pub(super) fn leave_in_group(&mut self, key: ChildKey, exit: Option<ExitClass>, now: Duration) {
+    /// declined to start. `queue` selects the setting for its queued messages.
+    pub(super) fn leave_in_group(
+        &mut self,
+        key: ChildKey,
+        exit: Option<ExitClass>,
+        queue: fn(&ChildSpec) -> QueueFate,
+        now: Duration,
+    ) {
         // The child may have spawned more work while it was stopping.
         let child = self.children.get(key);
         let leaves = child.is_some_and(|child| child.spec.leaves());
@@ -165,7 +181,7 @@ impl<H, R: Reason> Machine<H, R> {
                 child: key,
                 mark: Mark::Restarting,
             });
-            self.discard_queue_if(key, |spec| spec.queue_on_group_restart);
+            self.discard_queue_if(key, queue);
         }
     }
 
@@ -206,10 +222,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Cancels a group restart. Siblings that were not yet restarted remain stopped, as in OTP.
     pub(super) fn leave_group_stopped(&mut self, origin: ChildKey, now: Duration) {
-        let mut next = match self.flags.strategy {
-            Strategy::RestForOne => Some(origin),
-            _ => self.children.first(),
-        };
+        let mut next = self.first_in_group(origin);
         while let Some(key) = next {
             next = self.children.later(key);
             if self

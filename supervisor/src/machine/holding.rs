@@ -3,7 +3,8 @@
 //! A plain `TerminateChild` follows OTP: it waits for its turn, and a restart of the child's group
 //! or supervisor starts the child again. For a held child, two things differ:
 //!
-//! - The restart of its group or supervisor leaves it out.
+//! - The restart of its group or supervisor leaves it out. A group that waits for its restart
+//!   starts without it.
 //! - If the supervisor is busy, that call asks the child to stop at once, and is answered at the
 //!   child's exit. The call still takes its turn, which sets the deadline and settles the child.
 //!   The driver ignores the second reply.
@@ -54,6 +55,11 @@ impl<H, R: Reason> Machine<H, R> {
             Hold::Permanent => true,
             Hold::While(owner) => owner.strong_count() > 0,
         })
+    }
+
+    /// Returns whether a shutdown plan holds the child. The hold of an abort is permanent.
+    pub(super) fn is_held_by_plan(&self, key: ChildKey) -> bool {
+        matches!(self.holds.held.get(&key), Some(Hold::While(_))) && self.is_held(key)
     }
 
     /// Asks a held child to stop, if the call that terminates it cannot be handled now.

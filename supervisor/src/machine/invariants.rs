@@ -113,22 +113,14 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     fn is_the_one_that_starts_or_stops(&self, key: ChildKey, child: &Child<H, R>) -> bool {
-        let awaited = match self.activity {
-            Activity::StopTogether { .. } => return child.status() != Status::Starting,
-            Activity::StartAll { starting: key }
-            | Activity::StartGroup { starting: key }
-            | Activity::StartForCall { child: key, .. }
-            | Activity::RestartOne { child: key }
-            | Activity::StopGroup { stopping: key, .. }
-            | Activity::TerminateForCall { child: key, .. }
-            | Activity::StopAll { stopping: key, .. } => Some(key),
-            Activity::NotBegun
-            | Activity::Idle
-            | Activity::Change
-            | Activity::Drain { .. }
-            | Activity::Ended => None,
-        };
-        !matches!(child.status(), Status::Starting | Status::Stopping) || awaited == Some(key)
+        let is_together = matches!(self.activity, Activity::StopTogether { .. });
+        let is_awaited = self.busy_with() == Some(key);
+        match child.status() {
+            Status::Starting if is_together => false,
+            Status::Starting => is_awaited || self.starts_out_of_turn.contains_key(&key),
+            Status::Stopping => is_awaited || is_together,
+            _ => true,
+        }
     }
 }
 

@@ -16,6 +16,7 @@
 //! unless they are requested. The machine does one thing at a time. While a child is being started
 //! or stopped, exits, retries and calls wait in an inbox, as they would in the mailbox of OTP's
 //! process. Only [`Event::Shutdown`] and [`Event::Kill`] overtake them, and may interrupt a start.
+//! A recycled child, and a dependency of the child that the machine waits for, start again at once.
 //!
 //! The cost of an event of one child does not depend on the number of siblings. The cost of a group
 //! restart or a shutdown is proportional to the size of the group.
@@ -29,6 +30,8 @@
 // - `holding`: keeping a child stopped for a shutdown plan, or after an abort.
 // - `needs`: restarts that wait for a child's dependencies.
 // - `renewal`: recycling of children that have not failed.
+// - `using`: the start order of children that use their siblings.
+// - `out_of_turn`: starts that must not wait for the current activity.
 // - `own_restart`: closing the addresses of children that will not be restarted.
 // - `deadlines`: expired start and stop deadlines.
 // - `endurance`: the number of crashes after which a whole tree gives up.
@@ -55,6 +58,7 @@ mod intensity;
 #[cfg(debug_assertions)]
 mod invariants;
 mod needs;
+mod out_of_turn;
 mod own_restart;
 mod reason;
 mod renewal;
@@ -69,6 +73,7 @@ mod stopping;
 mod strategy;
 mod supervisor;
 mod together;
+mod using;
 
 pub use backoff::Backoff;
 pub use changing::Changed;
@@ -94,3 +99,4 @@ pub use spec::{ChildRole, ChildSpec, QueueFate, SpecError};
 pub use strategy::Strategy;
 pub use supervisor::Machine;
 pub(crate) use supervisor::Output;
+pub(crate) use using::ids_in;

@@ -1,9 +1,9 @@
 //! Recycling, here called renewal: replacing the incarnation of a child that has not failed.
 //!
 //! A child that is due is asked to exit without a deadline, so its current work is not cut off. The
-//! supervisor handles other events in the meantime. After the exit, the child is started again
-//! regardless of its restart type, and this counts toward no limit. A failure while it exits is
-//! treated as an ordinary failure.
+//! supervisor handles other events in the meantime. After the exit, the child is started again at
+//! once, [out of turn](super::out_of_turn) and regardless of its restart type. This counts toward no
+//! limit. A failure while it exits is treated as an ordinary failure.
 //!
 //! **Only one child is renewed at a time.** The next one is asked only after the previous one is
 //! running again, and the ages have jitter. All but one of a pool's workers therefore stay
@@ -18,7 +18,6 @@ use treewarden_base::random::share;
 
 use super::command::TimerSubject;
 use super::draining::DrainCommand;
-use super::supervisor::Activity;
 use super::{
     ChildKey, ChildSpec, Command, ExitClass, Machine, Reason, Report, Restart, Status, Timer,
 };
@@ -95,7 +94,37 @@ impl<H, R: Reason> Machine<H, R> {
         // The child's renewal is complete, so a later failure must not hold up the next one.
         self.renewals.latest.take_if(|(latest, _)| *latest == key);
         let handled_before = self.renewals.handled_at_start.remove(&key);
+        self.watch(key, handled_before, None, now);
+    }
 
+    /// Applies a changed policy to a running child, which may never exit otherwise.
+    pub(super) fn review_renewal(&mut self, key: ChildKey, now: Duration) {
+        let is_affected = self.children.get(key).is_some_and(|child| {
+            child.status() == Status::Running
+                && child.spec.recycle().is_some()
+                && !self.is_asked_to_renew(key, child.generation)
+        });
+        if !is_affected {
+            return;
+        }
+
+        let generation = self.children.get(key).map(|child| child.generation);
+        let watched = self.renewals.watched.get(&key);
+        let watched = watched.filter(|watched| Some(watched.generation) == generation);
+        let handled_before = watched.and_then(|watched| watched.handled_before);
+        let is_due = watched.and_then(|watched| watched.is_due);
+        self.forget_renewal(key);
+        self.watch(key, handled_before, is_due, now);
+    }
+
+    /// Schedules the first check of a running child under its current policy.
+    fn watch(
+        &mut self,
+        key: ChildKey,
+        handled_before: Option<u64>,
+        is_due: Option<Due>,
+        now: Duration,
+    ) {
         let random_share = SPREAD * share(self.random.next_u64());
         let Some(child) = self.children.get(key) else {
             return;
@@ -107,7 +136,7 @@ impl<H, R: Reason> Machine<H, R> {
         // The ages are spread, so that children that start together are not due together.
         let generation = child.generation;
         let age = recycle.age.map(|age| age.mul_f64(1.0 - random_share));
-        let old_at = age.map(|age| now.saturating_add(age));
+        let old_at = age.map(|age| child.started_at.saturating_add(age).max(now));
         let is_measured = recycle.is_measured();
         let at = if is_measured {
             // Measure a baseline now, because the messages of earlier incarnations do not count.
@@ -127,7 +156,7 @@ impl<H, R: Reason> Machine<H, R> {
             timer,
             old_at,
             handled_before,
-            is_due: None,
+            is_due,
         };
         self.renewals.watched.insert(key, watched);
     }
@@ -246,7 +275,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Returns whether the last renewed child is running again, or never will be.
+    /// Returns whether the last renewed child is running again, or is not worth waiting for.
     fn is_turn_free(&self) -> bool {
         let Some((key, generation)) = self.renewals.latest else {
             return true;
@@ -256,6 +285,8 @@ impl<H, R: Reason> Machine<H, R> {
             .is_none_or(|child| match child.status() {
                 Status::Running => child.generation > generation,
                 Status::Stopped | Status::AwaitingGroup => true,
+                // Identical siblings would fail to start too, and their pool would have no worker.
+                Status::Restarting => !self.flags.stop_together,
                 _ => false,
             })
     }
@@ -310,7 +341,6 @@ impl<H, R: Reason> Machine<H, R> {
     /// Starts the next incarnation of a child that exited for renewal.
     pub(super) fn start_renewed(&mut self, key: ChildKey, now: Duration) {
         self.await_restart(key, Status::Restarting);
-        self.activity = Activity::RestartOne { child: key };
         self.start(key, now);
     }
 }

@@ -124,8 +124,11 @@ impl<H, R: Reason> Machine<H, R> {
         self.restart_alone(key, now);
     }
 
+    /// Restarts only this child. If the supervisor is busy, that start is out of turn.
     pub(super) fn restart_alone(&mut self, key: ChildKey, now: Duration) {
-        self.activity = Activity::RestartOne { child: key };
+        if self.is_idle() {
+            self.activity = Activity::RestartOne { child: key };
+        }
         if let Some(child) = self.visit(key) {
             child.restarts += 1;
         }

@@ -74,8 +74,19 @@ impl<H, R: Reason> Machine<H, R> {
             child: key,
             generation,
         });
-        if let Some(timeout) = timeout {
+        if self.is_out_of_turn(key) {
+            self.watch_out_of_turn(key, DeadlinePurpose::Start, timeout, now);
+        } else if let Some(timeout) = timeout {
             self.set_deadline(DeadlinePurpose::Start, timeout, now);
+        }
+    }
+
+    /// Cancels the deadline of a start that has ended.
+    fn clear_start_deadline(&mut self, key: ChildKey) {
+        if self.is_out_of_turn(key) {
+            self.forget_out_of_turn(key);
+        } else {
+            self.clear_deadline();
         }
     }
 
@@ -96,7 +107,7 @@ impl<H, R: Reason> Machine<H, R> {
         let has_extras = child.spec.extras.is_some();
         let brings_work = child.spec.brings_work();
         self.children.set_status(key, Status::Running);
-        self.clear_deadline();
+        self.clear_start_deadline(key);
 
         // Only a child with extras can have a recycling policy.
         if has_extras {
@@ -111,6 +122,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.report(key, Report::Started { id, generation });
 
         match self.activity {
+            _ if self.is_out_of_turn(key) => {}
             Activity::StartAll { .. } => self.start_all_from(self.children.later(key), now),
             Activity::StartGroup { .. } => self.start_group_from(self.children.later(key), now),
             Activity::StartForCall { call, .. } => {
@@ -125,6 +137,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Handles a child that declined to start. Its specification is kept, unless it could never be
     /// started again.
     pub(super) fn handle_ignored(&mut self, key: ChildKey, generation: u64, now: Duration) {
+        let is_shutting_down = self.exit_cause().is_some();
         let Some(child) = self
             .visit(key)
             .filter(|child| child.generation == generation)
@@ -132,17 +145,24 @@ impl<H, R: Reason> Machine<H, R> {
             return;
         };
         match child.status() {
-            Status::Starting => {}
-            // The child was asked to stop while starting, so this event is its exit.
-            Status::Stopping => return self.handle_stopped_without_reason(key, now),
+            Status::Starting if !is_shutting_down => {}
+            // The child has been asked to stop, or is about to be, so this event is its exit.
+            Status::Starting | Status::Stopping => {
+                self.forget_out_of_turn(key);
+                return self.handle_stopped_without_reason(key, now);
+            }
             _ => return,
         }
 
         let id = child.spec.id.clone();
         // The successor is read now, because the child may be removed below.
         let later = self.children.later(key);
-        self.clear_deadline();
+        self.clear_start_deadline(key);
         self.report(key, Report::Ignored { id, generation });
+        if self.is_out_of_turn(key) {
+            return self.settle(key, Settles::Otherwise, now);
+        }
+
         match self.activity {
             Activity::StartForCall {
                 before: Some(Status::AwaitingGroup),
@@ -166,7 +186,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Handles the exit of a child that was still starting. The activity that has started it
     /// decides whether the start is retried. The caller has checked the generation and the status.
     pub(super) fn handle_start_failed(&mut self, key: ChildKey, reason: R, now: Duration) {
-        self.clear_deadline();
+        self.clear_start_deadline(key);
         self.children.set_status(key, Status::Stopped);
         let Some(child) = self.visit(key) else { return };
         child.record_failure(now, reason.clone());
@@ -188,6 +208,7 @@ impl<H, R: Reason> Machine<H, R> {
         );
 
         match self.activity {
+            _ if self.is_out_of_turn(key) => self.retry_out_of_turn(key, generation, is_final, now),
             // This supervisor does not retry. It stops the children that have already started.
             Activity::StartAll { .. } => {
                 self.begin_shutdown(ExitCause::StartFailed { id, reason }, now)

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::draining::DrainCommand;
 use super::settling::Settles;
 use super::supervisor::{Activity, DeadlinePurpose};
 use super::{
@@ -73,7 +74,13 @@ impl<H, R: Reason> Machine<H, R> {
             Status::Ended => {
                 // The child exited before its turn. That exit counts as this stop, and is not
                 // handled again.
-                if let Some(reason) = self.visit(key).and_then(|child| child.ended_with.take()) {
+                let has_failed = self.has_unhandled_failure(key);
+                if let Some(child) = self.visit(key)
+                    && let Some(reason) = child.ended_with.take()
+                {
+                    if has_failed {
+                        child.record_failure(now, reason.clone());
+                    }
                     self.report_stop(key, reason);
                 }
                 Stopping::Done
@@ -84,6 +91,18 @@ impl<H, R: Reason> Machine<H, R> {
             }
             Status::Stopped | Status::AwaitingGroup => Stopping::Done,
         }
+    }
+
+    /// Returns whether the child has failed, and the supervisor has not handled that yet.
+    pub(super) fn has_unhandled_failure(&self, key: ChildKey) -> bool {
+        self.children.get(key).is_some_and(|child| {
+            match child.ended_with.as_ref().map(R::class) {
+                Some(ExitClass::Failure) => true,
+                // The supervisor itself kills such a child if it stops it before its turn.
+                Some(ExitClass::Killed) => child.spec.shutdown != Shutdown::BrutalKill,
+                _ => false,
+            }
+        })
     }
 
     fn order_to_end(&mut self, key: ChildKey, restart_after: Restart) {
@@ -202,10 +221,10 @@ impl<H, R: Reason> Machine<H, R> {
                 self.clear_deadline();
                 // This is read first, because `leave_in_group` removes a temporary child.
                 let next = self.children.earlier(key);
-                self.leave_in_group(key, exit, now);
+                self.leave_in_group(key, exit, |spec| spec.queue_on_group_restart, now);
                 self.stop_group_from(next, origin, then, now);
             }
-            Activity::TerminateForCall { call, child } if child == key => {
+            Activity::TerminateForCall { call, child, .. } if child == key => {
                 self.clear_deadline();
                 self.activity = Activity::Idle;
                 self.settle(key, Settles::Otherwise, now);
@@ -229,17 +248,32 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(status) = self.visit(key).map(|child| child.status()) else {
             return;
         };
-        match self.stop(key, Restart::Temporary, now) {
-            Stopping::Waits => self.activity = Activity::TerminateForCall { call, child: key },
-            Stopping::Done => {
-                if status == Status::Restarting && self.takes_siblings(key) {
-                    self.leave_group_stopped(key, now);
-                }
-                if status != Status::Stopped {
-                    self.settle(key, Settles::Otherwise, now);
-                }
-                self.reply(call, Ok(Answer::Done));
-            }
+        if self.stop(key, Restart::Temporary, now) == Stopping::Waits {
+            self.activity = Activity::TerminateForCall {
+                call,
+                child: key,
+                is_for_restart: false,
+            };
+            return;
         }
+
+        // A plan is part of a shutdown, whose report names the children that get no restart.
+        let is_planned = self.is_held_by_plan(key);
+        if is_planned && matches!(status, Status::Restarting | Status::AwaitingGroup) {
+            self.command_drain(DrainCommand::CancelRestart { child: key });
+        }
+
+        // A plan stops only this child, because its later phases may need the rest of the group.
+        let is_awaited_by_group = status == Status::Restarting && self.takes_siblings(key);
+        if is_awaited_by_group && is_planned {
+            self.start_group_from(self.first_in_group(key), now);
+        } else if is_awaited_by_group {
+            self.leave_group_stopped(key, now);
+        }
+
+        if status != Status::Stopped {
+            self.settle(key, Settles::Otherwise, now);
+        }
+        self.reply(call, Ok(Answer::Done));
     }
 }

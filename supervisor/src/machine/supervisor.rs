@@ -12,6 +12,7 @@ use super::draining::{Drain, DrainCommand};
 use super::holding::Holds;
 use super::intensity::RestartLog;
 use super::needs::{Pause, Until};
+use super::out_of_turn::StartsOutOfTurn;
 use super::renewal::Renewals;
 use super::together::Together;
 use super::{
@@ -42,6 +43,7 @@ pub struct Machine<H, R> {
     /// front.
     removed: VecDeque<(ChildKey, Child<H, R>)>,
     pub(super) renewals: Renewals,
+    pub(super) starts_out_of_turn: StartsOutOfTurn,
     pub(super) drain: Drain<R>,
     pub(super) together: Together,
     pub(super) holds: Holds,
@@ -85,8 +87,13 @@ pub(super) enum Activity<R> {
     },
     /// A group is being restarted after a failure.
     StartGroup { starting: ChildKey },
-    /// A child is stopped because of a call.
-    TerminateForCall { call: CallId, child: ChildKey },
+    /// A child is stopped because of a call. `is_for_restart` is whether the caller will start it
+    /// again.
+    TerminateForCall {
+        call: CallId,
+        child: ChildKey,
+        is_for_restart: bool,
+    },
     /// All children are being stopped, but `next` has to wait for the intake and the work in flight.
     Drain {
         cause: ExitCause<R>,
@@ -183,11 +190,13 @@ enum Message<H> {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Creates a supervisor without children. `seed` affects only jitter.
+    /// Creates a supervisor without children. `seed` affects only jitter and the children's keys.
     #[must_use]
     pub fn new(flags: Flags, seed: u64) -> Self {
+        // The keys differ between supervisors, so that the key of another one's child finds nothing.
+        let first_serial = Random::new(seed).next_u64() as u32;
         Machine {
-            children: Children::new(flags.strategy != Strategy::Dynamic),
+            children: Children::new(flags.strategy != Strategy::Dynamic, first_serial),
             restart_log: RestartLog::new(flags.intensity),
             own_restart: Restart::Permanent,
             is_first_run: true,
@@ -197,6 +206,7 @@ impl<H, R: Reason> Machine<H, R> {
             longest_timeout: Duration::ZERO,
             removed: VecDeque::new(),
             renewals: Renewals::default(),
+            starts_out_of_turn: StartsOutOfTurn::new(),
             drain: Drain::new(),
             together: Together::default(),
             holds: Holds::default(),
@@ -326,10 +336,37 @@ impl<H, R: Reason> Machine<H, R> {
         self.children.counts()
     }
 
-    /// Whether nothing is being started or stopped.
+    /// Whether the supervisor is not waiting for a child to start or stop.
     #[must_use]
     pub fn is_idle(&self) -> bool {
         matches!(self.activity, Activity::Idle)
+    }
+
+    /// Returns the one child whose start or exit the activity waits for.
+    pub(super) fn busy_with(&self) -> Option<ChildKey> {
+        match self.activity {
+            Activity::StartAll { starting: key }
+            | Activity::StartGroup { starting: key }
+            | Activity::StartForCall { child: key, .. }
+            | Activity::RestartOne { child: key }
+            | Activity::StopGroup { stopping: key, .. }
+            | Activity::TerminateForCall { child: key, .. }
+            | Activity::StopAll { stopping: key, .. } => Some(key),
+            Activity::NotBegun
+            | Activity::Idle
+            | Activity::Change
+            | Activity::Drain { .. }
+            | Activity::StopTogether { .. }
+            | Activity::Ended => None,
+        }
+    }
+
+    /// Returns whether a caller is stopping this child in order to start it again.
+    pub(crate) fn is_stopping_for_restart(&self, key: ChildKey) -> bool {
+        matches!(
+            self.activity,
+            Activity::TerminateForCall { child, is_for_restart: true, .. } if child == key
+        )
     }
 
     /// Returns why the supervisor is stopping all its children, if it is.
@@ -390,6 +427,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.activity = Activity::NotBegun;
         self.is_first_run = false;
         self.drain = Drain::new();
+        self.starts_out_of_turn.clear();
         self.has_released_child = false;
         self.longest_timeout = Duration::ZERO;
     }
@@ -424,6 +462,7 @@ impl<H, R: Reason> Machine<H, R> {
             Event::TimerFired { timer } => match timer.subject {
                 TimerSubject::Activity => self.handle_deadline(timer, now),
                 TimerSubject::Intake(child) => self.handle_intake_deadline(child),
+                TimerSubject::Start(child) => self.handle_start_deadline(child, timer, now),
                 TimerSubject::Backoff(child) => {
                     self.inbox.push_back(Message::BackoffOver { child, timer })
                 }
@@ -511,13 +550,30 @@ impl<H, R: Reason> Machine<H, R> {
         self.inbox.is_empty()
     }
 
+    /// Takes the next message. A busy supervisor takes only those that restart a dependency of the
+    /// child that it waits for; see `out_of_turn`.
+    fn next_message(&mut self) -> Option<Message<H>> {
+        if self.is_idle() || self.inbox.is_empty() {
+            return self.inbox.pop_front();
+        }
+
+        let dependencies = self.dependencies_to_restart();
+        if dependencies.is_empty() {
+            return None;
+        }
+        let position = self.inbox.iter().position(|message| match message {
+            Message::Exit { child, .. }
+            | Message::TryAgain { child, .. }
+            | Message::BackoffOver { child, .. }
+            | Message::Looked { child, .. } => dependencies.contains(child),
+            _ => false,
+        });
+        self.inbox.remove(position?)
+    }
+
     /// Handles the queued messages in order, until one of them makes the supervisor busy.
     fn handle_inbox(&mut self, now: Duration) {
-        while self.is_idle() {
-            let Some(message) = self.inbox.pop_front() else {
-                break;
-            };
-
+        while let Some(message) = self.next_message() {
             // A message may be stale by now, because a group restart or a call has handled its
             // child.
             match message {
@@ -580,18 +636,33 @@ impl<H, R: Reason> Machine<H, R> {
         };
         let status = child.status();
         let is_stopped_intake = self.note_exit_in_drain(key);
+        self.forget_out_of_turn(key);
+
+        let is_renewed = self.is_renewed(key, generation, reason.class());
+        if is_renewed
+            && status == Status::Running
+            && !is_stopped_intake
+            && !self.may_stop_early(key)
+        {
+            self.note_end_of_run(key, now);
+            return self.start_renewed(key, now);
+        }
+
         if self.stop_cause().is_some() && self.is_finished_with(key) {
             self.cancel_renewal(key);
         }
         self.answer_ahead_of_turn(key);
 
         match status {
+            // No retry follows a start that fails out of turn during a shutdown.
+            Status::Starting if self.exit_cause().is_some() => {
+                self.handle_stopped(key, reason, now)
+            }
             Status::Starting => self.handle_start_failed(key, reason, now),
             Status::Running if is_stopped_intake => self.handle_stopped(key, reason, now),
             Status::Running => {
                 // The exit may wait in the inbox, and that time is no part of the run.
                 self.note_end_of_run(key, now);
-                let is_renewed = self.is_renewed(key, generation, reason.class());
                 self.children.set_status(key, Status::Ended);
                 if let Some(child) = self.children.get_mut(key) {
                     // This also holds for a failure that a group restart takes as its stop.
@@ -612,6 +683,13 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Returns whether a hold or a group restart may have asked the child to stop before its turn.
+    fn may_stop_early(&self, key: ChildKey) -> bool {
+        let child = self.children.get(key);
+        let brings_work = child.is_some_and(|child| child.spec.brings_work());
+        self.is_held(key) || (brings_work && self.is_stopping_group())
+    }
+
     /// Reserves a turn for a change, after the messages that have arrived before it.
     pub(crate) fn queue_change(&mut self, now: Duration) {
         self.inbox.push_back(Message::Change);
@@ -629,6 +707,7 @@ impl<H, R: Reason> Machine<H, R> {
         while let Some(key) = next {
             next = self.children.later(key);
             self.review_intake(key, now);
+            self.review_renewal(key, now);
         }
         self.inbox.push_front(Message::Regroup { previous: None });
     }

@@ -218,10 +218,13 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     fn report_if_hung(&mut self, key: ChildKey, deadline: Deadline) {
-        // A child without a timeout has not been killed, unless the supervisor itself was.
+        // A child without a timeout has not been killed, unless the supervisor itself was, or the
+        // child has exceeded its start timeout.
         let are_all_killed = matches!(self.exit_cause(), Some(ExitCause::Killed));
         let is_hung = self.visit(key).is_some_and(|child| {
-            let is_killed = are_all_killed || child.spec.shutdown != Shutdown::Infinity;
+            let is_killed = are_all_killed
+                || child.is_start_overdue
+                || child.spec.shutdown != Shutdown::Infinity;
             is_killed && child.status().is_live()
         });
         if !is_hung {

@@ -15,6 +15,7 @@ use treewarden_runtime::{ActorRef, ExitReason, LookupError, Panic};
 
 use super::partition::{PartitionSupervisor, actors_by_number};
 use crate::driver::PoolHandle;
+use crate::driver::core::ChangedBy;
 use crate::error::CallError;
 use crate::machine::{AdminError, Restart};
 use crate::tree::Tree;
@@ -125,12 +126,19 @@ impl Resizer {
         Ok(())
     }
 
-    /// Replaces the temporary children among the first `size` that have exited. The change of the
-    /// specification has added them again.
-    async fn replace_gone<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
+    /// Starts the members among the first `size` that have no incarnation to come.
+    async fn start_missing<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
+        // These were temporary and have exited. The resize has added them again.
         for number in members.gone().into_iter().filter(|number| *number < size) {
             self.start(number).await?;
             self.admit::<T>(number)?;
+        }
+
+        // `Tree::change` has added these, and a handle that was created afterwards has them.
+        let known = size.min(self.common_count::<T>());
+        let unstarted = self.tree.cell.core.locked().unstarted_members();
+        for number in unstarted.into_iter().filter(|number| *number < known) {
+            self.start(number).await?;
         }
         Ok(())
     }
@@ -160,7 +168,7 @@ impl Resizer {
         before: usize,
     ) -> Result<(), CallError> {
         self.specify(size, before).await?;
-        let replaced = self.replace_gone(members, size).await;
+        let replaced = self.start_missing(members, size).await;
         T::truncate(&self.handles(), size).await;
         self.remove(size, before).await.and(replaced)
     }
@@ -168,7 +176,7 @@ impl Resizer {
     async fn grow<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
         // This adds the new children without starting them.
         self.specify(size, size).await?;
-        let replaced = self.replace_gone(members, size).await;
+        let replaced = self.start_missing(members, size).await;
 
         for number in self.common_count::<T>()..size {
             let started = self.start(number).await;
@@ -236,6 +244,9 @@ impl Resizer {
             }
             supervisor
         };
-        self.tree.change_to(resized).await.map(drop)
+        self.tree
+            .change_to(ChangedBy::Resize, resized)
+            .await
+            .map(drop)
     }
 }

@@ -14,7 +14,7 @@
 //! - All names and types are checked while the tree is built, before anything starts. A child that
 //!   is added later is checked when it starts.
 //! - Dependencies are resolved again at each start, because a sibling may have been deleted and
-//!   added again.
+//!   added again. The specification has their paths, so that the supervisor keeps the start order.
 //! - A start resolves them in the child's own task, where no supervisor is locked. While a tree is
 //!   built, they are resolved directly in the locked cores.
 
@@ -93,6 +93,11 @@ impl Child {
 pub trait Siblings<Given>: Send + Sync + 'static {
     #[doc(hidden)]
     fn look_up(&self, view: &View<'_>) -> Result<Given, SiblingError>;
+
+    #[doc(hidden)]
+    fn paths(&self) -> Vec<Arc<str>> {
+        Vec::new()
+    }
 }
 
 macro_rules! ids {
@@ -101,11 +106,19 @@ macro_rules! ids {
             fn look_up(&self, view: &View<'_>) -> Result<ActorRef<M>, SiblingError> {
                 view.find(self)?.into_actor(self).map_err(SiblingError::from)
             }
+
+            fn paths(&self) -> Vec<Arc<str>> {
+                vec![self[..].into()]
+            }
         }
 
         impl Siblings<Tree> for $id {
             fn look_up(&self, view: &View<'_>) -> Result<Tree, SiblingError> {
                 view.supervisor(self)
+            }
+
+            fn paths(&self) -> Vec<Arc<str>> {
+                vec![self[..].into()]
             }
         }
     )*};
@@ -117,11 +130,19 @@ impl<M: Send + 'static> Siblings<Workers<M>> for Pool {
     fn look_up(&self, view: &View<'_>) -> Result<Workers<M>, SiblingError> {
         Ok(self.workers_of(view.supervisor(self.id())?)?)
     }
+
+    fn paths(&self) -> Vec<Arc<str>> {
+        vec![self.id().into()]
+    }
 }
 
 impl<M: Send + 'static> Siblings<Partitions<M>> for PartitionSupervisor {
     fn look_up(&self, view: &View<'_>) -> Result<Partitions<M>, SiblingError> {
         Ok(self.partitions_of(view.supervisor(self.id())?)?)
+    }
+
+    fn paths(&self) -> Vec<Arc<str>> {
+        vec![self.id().into()]
     }
 }
 
@@ -132,6 +153,12 @@ macro_rules! tuples {
             fn look_up(&self, view: &View<'_>) -> Result<($($given,)+), SiblingError> {
                 let ($($named,)+) = self;
                 Ok(($($named.look_up(view)?,)+))
+            }
+
+            #[allow(non_snake_case, reason = "one name for the type and its value")]
+            fn paths(&self) -> Vec<Arc<str>> {
+                let ($($named,)+) = self;
+                [$($named.paths()),+].concat()
             }
         }
     };

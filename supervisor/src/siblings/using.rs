@@ -56,6 +56,7 @@ impl<S> Using<S> {
     {
         // The child can be built more than once, and all its copies share the `FnMut` factory.
         let factory = Arc::new(Mutex::new(factory));
+        let paths = self.siblings.paths();
         let mut child = Child::placed(id, move |context, place| {
             // This runs when the supervisor builds the child, and checks the dependencies only if
             // the whole tree is being built. `find` resolves them at each start.
@@ -84,7 +85,7 @@ impl<S> Using<S> {
 
         // This makes the mailbox settings of the external configuration apply to the child.
         child.options.has_mailbox = true;
-        child
+        with_uses(child, paths)
     }
 
     /// Like [`Child::task`], but the factory receives the dependencies. Use it for a loop that
@@ -111,7 +112,8 @@ impl<S> Using<S> {
         E: Into<Failure>,
     {
         let factory = Arc::new(Mutex::new(factory));
-        Child::placed(id, move |context, place| {
+        let paths = self.siblings.paths();
+        let child = Child::placed(id, move |context, place| {
             // As for an actor, `find` resolves the dependencies at each start.
             let used = place.found_at_start::<S, Given>(&self.siblings, &context)?;
             let factory = factory.clone();
@@ -125,7 +127,8 @@ impl<S> Using<S> {
                 }
             };
             Ok(Child::host_task(context, style, start))
-        })
+        });
+        with_uses(child, paths)
     }
 
     /// Like [`Child::future`], but the factory receives the dependencies. Use it for a loop that
@@ -164,15 +167,22 @@ impl<S> Using<S> {
         E: Into<Failure>,
     {
         let function = Arc::new(function);
-        Child::placed(id, move |context, place| {
+        let paths = self.siblings.paths();
+        let child = Child::placed(id, move |context, place| {
             // As for an actor, `find` resolves the dependencies at each start.
             let used = place.found_at_start::<S, Given>(&self.siblings, &context)?;
             let function = function.clone();
             Ok(Child::host_blocking(context, move |cx| {
                 function(cx, used.find()?).map_err(Failure::passed_on)
             }))
-        })
+        });
+        with_uses(child, paths)
     }
+}
+
+fn with_uses(mut child: Child, paths: Vec<Arc<str>>) -> Child {
+    child.spec.extras_mut().uses = paths;
+    child
 }
 
 impl<S> fmt::Debug for Using<S> {

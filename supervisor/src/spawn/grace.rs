@@ -38,6 +38,14 @@ impl GracePeriod {
         }
     }
 
+    /// Returns an unused period for the same shutdown.
+    pub(crate) fn renewed(&self) -> Self {
+        GracePeriod {
+            shutdown_began: self.shutdown_began,
+            ends: OnceLock::new(),
+        }
+    }
+
     /// Returns the deadline of a future that was last woken at `woken`, or `None` if it is idle.
     fn deadline(&self, woken: Option<Instant>) -> Option<Instant> {
         let is_recent = woken? + GRACE > self.shutdown_began;

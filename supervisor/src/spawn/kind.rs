@@ -126,8 +126,8 @@ impl SpawnedKind {
             // Otherwise a panic in `make` would be a failed start, which is not retried.
             cx.ready();
 
-            // The supervisor handles an abort only after the group restart that is under way.
-            if cx.incarnation() > 1 && shared.requests.locked().is_aborted {
+            // The supervisor handles an abort only after this start, or after a group restart.
+            if shared.requests.locked().is_aborted {
                 return Box::pin(async move {
                     cx.cancelled().await;
                     Ok(())

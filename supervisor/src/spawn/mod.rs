@@ -257,10 +257,12 @@ impl Tree {
     /// - **When the tree shuts down**, it has five seconds to return, or the time that
     ///   [`Spawned::shutdown`] sets. It drains after the intake has stopped, and before the other
     ///   children do; see [`shutdown`](Self::shutdown). A future that is spawned during the
-    ///   shutdown still runs, and has the same time. If futures without a timeout keep arriving,
-    ///   the shutdown proceeds after it has waited eight times for all that were running.
+    ///   shutdown still runs, and has the same time. The other children wait for it until the
+    ///   latest deadline of the futures that were already running. If one of those has spawned it,
+    ///   they wait until its own deadline. If futures without a timeout keep arriving, the shutdown
+    ///   proceeds after it has waited eight times for all that were running.
     /// - **When its supervisor restarts a group, gives up, or is restarted or killed**, it is
-    ///   dropped at once.
+    ///   dropped at once. During a shutdown or its plan, only a kill takes its time away.
     ///
     /// If the supervisor has exited or is [full](crate::Supervisor::children_max), the future is
     /// dropped, and both the log and [`Spawned`] report that.

@@ -31,6 +31,9 @@ use crate::machine::{Report, Shutdown};
 tokio::task_local! {
     /// The child that the current task runs.
     static SOURCE: Source;
+
+    /// Is set while a one-shot future that drains is polled.
+    static DRAINS: ();
 }
 
 /// A child that may spawn one-shot futures.
@@ -231,6 +234,9 @@ pub(super) fn spawn(
 ) -> Arc<OneShot> {
     let mut core = cell.core.locked();
     note_source(cell, &mut core);
+    if DRAINS.try_with(|()| ()).is_ok() {
+        core.one_shots.note_follow_up();
+    }
     let setting = (!core.is_full()).then(Setting::default);
     let runtime = &cell.work_runtime;
     start(cell, core, runtime, name, future, setting, spawned_at)
@@ -336,7 +342,13 @@ impl Task {
 
         let future = self.future.as_mut();
         let future = future.expect("a task is not polled after its end");
-        let reason = match contain(|| future.as_mut().poll(cx)) {
+        let mut poll = || contain(|| future.as_mut().poll(cx));
+        let polled = if is_stopped {
+            DRAINS.sync_scope((), poll)
+        } else {
+            poll()
+        };
+        let reason = match polled {
             Ok(Poll::Pending) => return self.poll_deadline(deadline),
             Ok(Poll::Ready(Ok(()))) => ExitReason::Normal,
             Ok(Poll::Ready(Err(failure))) => ExitReason::Failed(failure.or_at(self.spawned_at)),

@@ -204,11 +204,15 @@ impl Child {
     /// - **A future starts again from its beginning.** A task is
     ///   [notified](crate::TaskContext::cancelled) and has no deadline. A plain or spawned future
     ///   is dropped, so a job that takes longer than its age restarts forever and never finishes.
+    /// - **A process has its [`shutdown`](Self::shutdown) time**, and is then killed.
     /// - **A subtree is stopped and started again.** Its children have only their shutdown time,
     ///   and those added at run time are removed. Its spawned futures without a token are dropped.
     ///   To lose no message, recycle its actors instead.
     /// - **A supervisor recycles one child at a time**, apart from deferred ones, and the ages vary
     ///   by up to 10%. If a pool has no other available worker, messages wait for the recycled one.
+    ///   A pool recycles no further worker while one fails to start again.
+    /// - **The next incarnation starts at once**, even while the supervisor starts or stops another
+    ///   child. During a shutdown, it then stops in its usual turn.
     /// - An actor's `stop` or `drain` takes precedence, and its restart type then applies.
     /// - Recycling does not count as a restart, or toward any limit. If the next start fails, a
     ///   temporary child is removed, and any other child is restarted.

@@ -101,6 +101,7 @@ impl fmt::Debug for ChildContext {
 /// A kind of child that a supervisor can run.
 ///
 /// The supervisor calls these methods one at a time from its own task, and none of them may block.
+/// The supervisor is locked in the meantime, so they must not look up or inspect its tree.
 /// For each [`start`](Self::start), the kind reports `Started`, `Ignored` or `StartFailed` to the
 /// [observer](ChildContext::observer), with the same incarnation number. After `Started`, it
 /// reports `Exited` exactly once. `Exited` and `StartFailed` mean that the incarnation is fully

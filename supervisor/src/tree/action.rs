@@ -31,6 +31,8 @@ struct Facts {
     restart: Restart,
     /// Whether a stop removes the child, because it is dynamic or spawned.
     is_forgotten: bool,
+    /// Whether a restart of the supervisor restores the child. Otherwise it removes the child.
+    is_specified: bool,
     /// Whether a failure of the child restarts its siblings.
     has_group: bool,
     /// Whether the strategy restarts children after the failure of a sibling.
@@ -98,13 +100,7 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
         return vec![(Verb::StopWithGroup, stop)];
     }
 
-    let afterwards = if !is_kept {
-        "It is then removed permanently."
-    } else if facts.restarts_with_siblings {
-        "It stays stopped until it is started explicitly, a sibling's failure restarts its group, or its supervisor restarts."
-    } else {
-        "It stays stopped until it is started explicitly, or its supervisor restarts."
-    };
+    let afterwards = after_stop(facts, is_kept);
 
     // A stop waits for the start. If that fails, the stop meets a restart of the group.
     if facts.status == Status::Starting && facts.has_group {
@@ -128,6 +124,26 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
     let can_restart = is_kept && facts.status != Status::Restarting;
     let restart = can_restart.then_some((Verb::Restart, restart));
     restart.into_iter().chain([(Verb::Stop, stop)]).collect()
+}
+
+/// Describes what becomes of a child after a stop. `is_kept` is whether its supervisor keeps it.
+fn after_stop(facts: Facts, is_kept: bool) -> &'static str {
+    match (facts.is_specified, facts.restarts_with_siblings) {
+        (true, _) if !is_kept => "It is then removed until its supervisor restarts.",
+        (false, _) if !is_kept => "It is then removed permanently.",
+        (true, true) => {
+            "It stays stopped until it is started explicitly, a sibling's failure restarts its group, or its supervisor restarts."
+        }
+        (true, false) => {
+            "It stays stopped until it is started explicitly, or its supervisor restarts."
+        }
+        (false, true) => {
+            "It stays stopped until it is started explicitly, or a sibling's failure restarts its group. A restart of its supervisor removes it."
+        }
+        (false, false) => {
+            "It stays stopped until it is started explicitly. A restart of its supervisor removes it."
+        }
+    }
 }
 
 impl SupervisorCell {
@@ -160,6 +176,7 @@ impl SupervisorCell {
             role: child.spec().role,
             restart: child.spec().restart,
             is_forgotten: core.machine.forgets(key),
+            is_specified: child.is_specified,
             has_group: core.machine.takes_siblings(key),
             restarts_with_siblings: core.machine.flags().strategy.restarts_siblings(),
             queued: node.queued.unwrap_or(0),
@@ -220,6 +237,7 @@ mod tests {
         role: ChildRole::Worker,
         restart: Restart::Permanent,
         is_forgotten: false,
+        is_specified: true,
         has_group: false,
         restarts_with_siblings: false,
         queued: 0,
@@ -245,6 +263,7 @@ mod tests {
         assert_eq!(verbs(temporary), ["stop"]);
         let dynamic = Facts {
             is_forgotten: true,
+            is_specified: false,
             ..WORKER
         };
         assert_eq!(verbs(dynamic), ["stop"]);

@@ -18,7 +18,7 @@ pub use self::plan::{PhaseReport, PlanReport, ShutdownPlan};
 #[cfg(feature = "config")]
 pub(crate) use self::start::build;
 use crate::driver::SupervisorCell;
-use crate::driver::core::{ChildAddress, Message, PendingChange};
+use crate::driver::core::{ChangedBy, ChildAddress, Message, PendingChange};
 use crate::error::{CallError, TreeFailed};
 use crate::events::report::{ShutdownReport, TreeEvent};
 use crate::machine::{
@@ -113,6 +113,9 @@ impl Tree {
     }
 
     /// Adds a child after all others and starts it. Resolves when it has started.
+    ///
+    /// If siblings [use](Child::using) its ID, the child is placed before them in the start order,
+    /// unless it would then precede one of its own dependencies.
     ///
     /// # Errors
     ///
@@ -225,11 +228,13 @@ impl Tree {
     /// the child's next exit.
     ///
     /// - **Changed**: how a child is supervised. This covers its restart type, shutdown, backoff,
-    ///   significance, deadlines, queue policies, and position in the start order.
+    ///   significance, deadlines, queue policies, and position in the start order. A new
+    ///   [recycling](Child::recycle) policy applies at once.
     /// - **Not changed**: its factory, mailbox, dispatcher, `drain` and handler budget, because it
     ///   keeps its address. (OTP also replaces the start function.) To change them, delete the
-    ///   child and add it again.
-    /// - New children are added without being started. Start them with
+    ///   child and add it again. The settings and children of a subtree are not changed either: call
+    ///   `change` on [that supervisor](Self::supervisor).
+    /// - New children are added without being started, and refuse messages. Start them with
     ///   [`restart_child`](Self::restart_child).
     /// - Children that `supervisor` does not list are unchanged, and are ordered last. After a
     ///   restart of the supervisor itself, only the children of `supervisor` exist.
@@ -247,8 +252,11 @@ impl Tree {
     /// # Errors
     ///
     /// [`Invalid`](AdminError::Invalid), or [`StartFailed`](AdminError::StartFailed) if a new child
-    /// cannot be built. [`ShuttingDown`](AdminError::ShuttingDown) once the supervisor has begun to
-    /// stop, even while it only drains. Nothing is changed in any of these cases.
+    /// cannot be built, if a child would start before a sibling that it [uses](Child::using), or if
+    /// a worker and a supervisor have the same ID. [`AlreadyStarted`](AdminError::AlreadyStarted) if
+    /// a [spawned](Self::spawn) future has a listed ID. [`ShuttingDown`](AdminError::ShuttingDown)
+    /// once the supervisor has begun to stop, even while it only drains. Nothing is changed in any
+    /// of these cases.
     pub async fn change(&self, supervisor: Supervisor) -> Result<Changed, CallError> {
         // A new size must not bring back the workers that a resize is draining.
         let keeps_size = self.cell.core.locked().size_to_keep(&supervisor).is_some();
@@ -258,7 +266,7 @@ impl Tree {
             None
         };
 
-        self.change_to(|| {
+        self.change_to(ChangedBy::Program, || {
             let mut supervisor = supervisor;
             let size = self.cell.core.locked().size_to_keep(&supervisor);
             if let Some(size) = size {
@@ -273,12 +281,14 @@ impl Tree {
     /// `build` runs without the core's lock, so it may call the program's factories.
     pub(crate) async fn change_to(
         &self,
+        by: ChangedBy,
         build: impl FnOnce() -> Supervisor,
     ) -> Result<Changed, CallError> {
         let turn = self.cell.change_turn.clone().lock_owned().await;
         let supervisor = build();
         let change = |reply| PendingChange {
             supervisor,
+            by,
             reply,
             _turn: turn,
         };

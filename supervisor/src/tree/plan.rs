@@ -6,6 +6,7 @@
 //! must notice, and a queue must drain. A plan orders these steps. A step that misses its deadline
 //! is abandoned and named in the report, and the next phase begins.
 
+use std::collections::HashSet;
 use std::fmt;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
@@ -112,7 +113,8 @@ impl ShutdownPlan {
     ///
     /// Siblings in one phase are all asked at once, but their supervisor starts the shutdown
     /// timeout of each only when the previous one has exited. While the plan runs, a restart of the
-    /// child's group or supervisor does not start the child again.
+    /// child's group or supervisor does not start the child again. A group that waits for the
+    /// child's backoff restarts without it.
     pub fn child(self, path: impl Into<Arc<str>>) -> Self {
         self.step(path.into(), Step::Child)
     }
@@ -139,10 +141,17 @@ impl ShutdownPlan {
         let holder = Arc::new(());
         let hold = Hold::While(Arc::downgrade(&holder));
 
+        // A child may exit and be removed before its step, for example because of an earlier one.
+        let steps = self.phases.iter().flat_map(|phase| &phase.steps);
+        let children = steps.filter(|(_, step)| matches!(step, Step::Child));
+        let mut known: HashSet<_> = children.map(|(name, _)| name.clone()).collect();
+        known.retain(|name| tree.cell.locate(tree.below(name)).is_some());
+
         let mut phases = Vec::new();
         for phase in self.phases {
-            phases.push(phase.run(tree, &hold).await);
+            phases.push(phase.run(tree, &hold, &known).await);
         }
+        tree.cell.renew_grace_period();
 
         // The parent may restart a subtree at once, and that incarnation has all its children.
         let _holder = tree.cell.is_root().then_some(holder);
@@ -171,8 +180,9 @@ impl Drop for Running<'_> {
 
 impl Phase {
     /// Runs the steps concurrently, until all have finished or the deadline has passed. The
-    /// remaining steps are dropped on return.
-    async fn run(self, tree: &Tree, hold: &Hold) -> PhaseReport {
+    /// remaining steps are dropped on return. `known` has the children that existed when the plan
+    /// began.
+    async fn run(self, tree: &Tree, hold: &Hold, known: &HashSet<Arc<str>>) -> PhaseReport {
         let began = Instant::now();
         let deadline = began + capped(self.deadline);
 
@@ -185,7 +195,7 @@ impl Phase {
             .map(|(position, (name, step))| async move {
                 let outcome = match step {
                     Step::Action(action) => run_action(Contained::new(action, name.clone())).await,
-                    Step::Child => stop_child(tree, &name, hold).await,
+                    Step::Child => stop_child(tree, &name, hold, known.contains(&name)).await,
                 };
                 (position, name, outcome)
             })
@@ -236,12 +246,14 @@ async fn run_action(mut action: Contained<Action, Arc<str>>) -> Outcome {
     .await
 }
 
-async fn stop_child(tree: &Tree, path: &str, hold: &Hold) -> Outcome {
+async fn stop_child(tree: &Tree, path: &str, hold: &Hold, is_known: bool) -> Outcome {
     let stopped = match (tree.cell.locate(tree.below(path)), path.rsplit_once('/')) {
         (Some((cell, key)), _) => {
             cell.core.locked().machine.hold(key, hold.clone());
             Tree { cell }.terminate_child(key).await
         }
+
+        (None, _) if is_known || tree.cell.has_ended() => Ok(()),
 
         // The call shows whether the child is missing because its supervisor has exited.
         (None, None) => tree.terminate_child(path).await,
@@ -293,7 +305,7 @@ pub struct PhaseReport {
     /// The steps that missed the deadline or panicked, in the order of the plan.
     pub unfinished: Vec<Arc<str>>,
     /// The children that were not found, because of a typo or because the plan or the tree has
-    /// changed. This includes a temporary child that has already exited.
+    /// changed. This includes a temporary child that had exited before the plan began.
     pub not_found: Vec<Arc<str>>,
 }
 

@@ -1,26 +1,40 @@
 //! Applies new settings and child specifications to a running supervisor.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::atomic::Ordering;
 
 use tokio::sync::{OwnedMutexGuard, oneshot};
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::ExitReason;
+use treewarden_runtime::{AddressState, ExitReason, Failure};
 
 use super::{ChildEntry, Core};
 use crate::driver::{ChildSite, SupervisorCell};
-use crate::error::CallError;
-use crate::machine::{AdminError, Changed, ChildKey, ChildSpec, Status, Strategy};
+use crate::error::{CallError, SiblingError};
+use crate::machine::{AdminError, Changed, ChildKey, ChildSpec, Status, Strategy, ids_in};
 use crate::spec::Child;
 use crate::spec::Supervisor;
 use crate::spec::tuning::Equal;
 
+/// The source of a change.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ChangedBy {
+    Program,
+    /// A resize, which keeps the existing children as they are, and then starts the new ones.
+    Resize,
+}
+
 /// A change that waits for its turn.
 pub(crate) struct PendingChange {
     pub(crate) supervisor: Supervisor,
+    pub(crate) by: ChangedBy,
     pub(crate) reply: oneshot::Sender<Result<Changed, CallError>>,
     /// Keeps the next caller from reading the specification until this change is done.
     pub(crate) _turn: OwnedMutexGuard<()>,
+}
+
+/// Returns the error for a list with a child that could not be started as specified.
+fn refusal(failure: Failure) -> CallError {
+    AdminError::StartFailed(ExitReason::Failed(failure))
 }
 
 impl Core {
@@ -50,7 +64,12 @@ impl Core {
             }
 
             let change = self.changes.pop_front();
-            let outcome = change.map(|change| (self.change(cell, change.supervisor), change.reply));
+            let outcome = change.map(|change| {
+                (
+                    self.change(cell, change.supervisor, change.by),
+                    change.reply,
+                )
+            });
             self.machine.end_change(self.now());
             self.execute_commands(cell);
             if let Some((changed, reply)) = outcome {
@@ -66,6 +85,7 @@ impl Core {
         &mut self,
         cell: &SupervisorCell,
         mut supervisor: Supervisor,
+        by: ChangedBy,
     ) -> Result<Changed, CallError> {
         // The external configuration overrides the new values too. `false` means that the
         // supervisor is not new, so its configured number of workers is not applied again.
@@ -84,12 +104,14 @@ impl Core {
         let mut made = HashMap::new();
         // The new list of a dynamic supervisor applies only when that supervisor restarts.
         if self.machine.flags().strategy != Strategy::Dynamic {
+            if by == ChangedBy::Program {
+                self.check_kinds(&specs)?;
+                self.check_start_order(&specs)?;
+            }
             for child in &children {
                 if self.machine.child_by_id(&child.spec.id).is_none() {
                     let entry = ChildEntry::build(cell, child, &ChildSite::new(cell, None));
-                    let entry = entry
-                        .map_err(|failure| AdminError::StartFailed(ExitReason::Failed(failure)))?;
-                    made.insert(child.spec.id.clone(), entry);
+                    made.insert(child.spec.id.clone(), entry.map_err(refusal)?);
                 }
             }
         }
@@ -99,7 +121,7 @@ impl Core {
             .filter_map(|spec| Some((self.running_with_other_terms(spec)?, spec)));
         let reconfigured: Vec<_> = reconfigured.collect();
         let changed = self.machine.change(flags, &specs);
-        let changed = changed.map_err(AdminError::Invalid)?;
+        let mut changed = changed.map_err(AdminError::Invalid)?;
         let abandons_hung = self.machine.flags().abandon_hung;
         cell.abandons_hung.store(abandons_hung, Ordering::Relaxed);
         *cell.strategy.locked() = self.machine.flags().strategy;
@@ -115,11 +137,19 @@ impl Core {
             {
                 self.machine.set_specified(key, !child.spec.leaves());
                 self.assign_key(key);
+
+                // No start is scheduled, so callers must not wait for one.
+                if by == ChangedBy::Program {
+                    self.with(key, |entry| entry.mark(AddressState::Stopped));
+                }
             }
         }
 
         // From now on, a restart of the supervisor itself uses these children.
         let keys = self.keys_of(&children);
+        if self.is_dynamic() {
+            self.match_listed(&specs, &keys, &mut changed);
+        }
         let order: Vec<_> = keys.iter().flatten().copied().collect();
         self.machine.reorder(&order);
         self.initial = children.into_iter().zip(keys).collect();
@@ -136,13 +166,71 @@ impl Core {
         Ok(changed)
     }
 
+    /// Rejects a specification for an existing child that would keep running as something else.
+    fn check_kinds(&self, specs: &[ChildSpec]) -> Result<(), CallError> {
+        for spec in specs {
+            let key = self.machine.child_by_id(&spec.id);
+            let Some((key, child)) = key.zip(key.and_then(|key| self.machine.child(key))) else {
+                continue;
+            };
+
+            let control = child.handle().kind.spawned();
+            if control.is_some_and(|control| control.has_handle) {
+                return Err(AdminError::AlreadyStarted(key));
+            }
+            if child.spec().role != spec.role {
+                let id = &spec.id;
+                return Err(refusal(Failure::msg(format!(
+                    "child {id:?} cannot change between a worker and a supervisor; delete it first"
+                ))));
+            }
+        }
+        Ok(())
+    }
+
+    /// Rejects a list in which a child would start before a sibling that it uses. Unlisted children
+    /// start last.
+    fn check_start_order(&self, specs: &[ChildSpec]) -> Result<(), CallError> {
+        let listed: HashSet<_> = specs.iter().map(|spec| &*spec.id).collect();
+        let is_sibling = |id| listed.contains(id) || self.machine.child_by_id(id).is_some();
+
+        let mut reached = HashSet::new();
+        for spec in specs {
+            // The path that a subtree uses may lead back into it.
+            reached.insert(&*spec.id);
+
+            // An existing child keeps its factory, and therefore its dependencies.
+            let key = self.machine.child_by_id(&spec.id);
+            let present = key.and_then(|key| self.machine.child(key));
+            for name in present.map_or(spec, |child| child.spec()).uses() {
+                if ids_in(name).any(is_sibling) && !ids_in(name).any(|id| reached.contains(id)) {
+                    let error = SiblingError::StartsLater { name: name.clone() };
+                    let text = format!("child {:?}: {error}", spec.id);
+                    return Err(refusal(Failure::with_text(error, text)));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Corrects the outcome for a dynamic supervisor, whose machine finds no child by its ID.
+    fn match_listed(&self, specs: &[ChildSpec], keys: &[Option<ChildKey>], outcome: &mut Changed) {
+        outcome.missing.clear();
+        for (spec, key) in specs.iter().zip(keys) {
+            match key.and_then(|key| self.machine.child(key)) {
+                Some(_) => outcome.changed.push(spec.id.clone()),
+                None => outcome.missing.push(spec.id.clone()),
+            }
+        }
+    }
+
     /// Returns the running child whose restart type or shutdown `spec` would change.
     fn running_with_other_terms(&self, spec: &ChildSpec) -> Option<ChildKey> {
         let key = self.machine.child_by_id(&spec.id)?;
         let child = self.machine.child(key)?;
         let differs =
             child.spec().restart != spec.restart || child.spec().shutdown != spec.shutdown;
-        (differs && child.status() == Status::Running).then_some(key)
+        (differs && matches!(child.status(), Status::Starting | Status::Running)).then_some(key)
     }
 
     /// Prepares a restart of the supervisor: added children are removed, and removed ones return.
@@ -175,8 +263,10 @@ impl Core {
 
     /// Keeps the factory of a pool for its resizes. A root has no handle that could resize it.
     pub(crate) fn keep_factory(&mut self, cell: &SupervisorCell, factory: Option<Equal>) {
-        if factory.is_some() && !cell.is_root() {
-            self.factory = factory;
+        let Some(factory) = factory else { return };
+        self.size_in_code = Some(factory.size_in_code);
+        if !cell.is_root() {
+            self.factory = Some(factory);
         }
     }
 
@@ -187,9 +277,23 @@ impl Core {
         children.filter_map(Child::number).count()
     }
 
+    /// Returns the numbers of the workers or partitions that have been added but never started.
+    pub(crate) fn unstarted_members(&self) -> Vec<usize> {
+        let is_unstarted = |key| {
+            self.machine
+                .child(key)
+                .is_some_and(|child| child.generation() == 0)
+        };
+        let unstarted = self
+            .initial
+            .iter()
+            .filter(|(_, key)| key.is_some_and(is_unstarted));
+        unstarted.filter_map(|(child, _)| child.number()).collect()
+    }
+
     /// Returns the current size of a pool, if `changed` has the same size in the code as before.
     pub(crate) fn size_to_keep(&self, changed: &Supervisor) -> Option<usize> {
-        let before = self.factory.as_ref()?.size_in_code;
+        let before = self.size_in_code?;
         let is_same = changed.equal.as_ref()?.size_in_code == before;
         let size = is_same.then(|| self.member_count());
         size.filter(|size| *size > 0)

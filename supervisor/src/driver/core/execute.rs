@@ -123,6 +123,9 @@ impl Core {
                 self.stop_work(cell);
             }
             DrainCommand::AwaitWork => self.await_work(cell),
+            // During a shutdown or its plan, the work keeps its time even after a failure.
+            DrainCommand::DropWork
+                if self.machine.stop_cause().is_some() || cell.grace_period().is_some() => {}
             DrainCommand::DropWork => self.drop_work(cell),
             DrainCommand::CancelRestart { child } => self.note_unfinished(cell, child),
             DrainCommand::CancelRenewal { child } => {
@@ -218,22 +221,31 @@ impl Core {
             return self.machine.defer_renewal(child, generation);
         }
 
-        let extras = measured.spec().extras.as_ref();
-        let recycle = extras.and_then(|extras| extras.recycle.as_ref());
         let kind = &measured.handle().kind;
-        let memory = match recycle.and_then(|recycle| recycle.memory.as_ref()) {
-            // This is user code, so it may panic.
-            Some((_, Memory::Measured(measure))) => contain(|| measure()).ok(),
-            Some((_, Memory::Own)) => kind.memory(),
-            None => None,
-        };
         let mut node = NodeReading::new(measured.handle().path().clone(), "", "");
         kind.figures(&mut node);
-        cell.inbox.send(Message::Measured {
+        let handled = node.totals.handled;
+        let message = move |memory| Message::Measured {
             child,
             generation,
-            handled: node.totals.handled,
+            handled,
             memory,
+        };
+
+        let recycle = measured.spec().recycle();
+        let measure = match recycle.and_then(|recycle| recycle.memory.as_ref()) {
+            Some((_, Memory::Measured(measure))) => measure.clone(),
+            Some((_, Memory::Own)) => return cell.inbox.send(message(kind.memory())),
+            None => return cell.inbox.send(message(None)),
+        };
+
+        // The program's function may panic, and may look up a child, which locks this core.
+        let supervisor = cell.myself.clone();
+        cell.system.spawn_task(&cell.runtime, async move {
+            let memory = contain(|| measure()).ok();
+            if let Some(supervisor) = supervisor.upgrade() {
+                supervisor.inbox.send(message(memory));
+            }
         });
     }
 

@@ -30,7 +30,7 @@ use treewarden_runtime::host::Life;
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Panic, Totals};
 
-pub(crate) use self::change::PendingChange;
+pub(crate) use self::change::{ChangedBy, PendingChange};
 pub(crate) use self::entry::{ChildAddress, ChildEntry};
 pub(crate) use self::execute::End;
 use self::numbers::Numbers;
@@ -110,6 +110,8 @@ pub(crate) struct Core {
     initial: Vec<(Child, Option<ChildKey>)>,
     /// The factory of a pool's workers, or of partitions. It is released together with `initial`.
     factory: Option<Equal>,
+    /// The size that the code has last specified for that pool or those partitions.
+    size_in_code: Option<usize>,
     numbers: Numbers,
     /// The listed children of a dynamic supervisor, which are also found by their ID.
     listed: HashMap<Arc<str>, ChildKey>,
@@ -155,6 +157,7 @@ impl Core {
             machine,
             initial: Vec::new(),
             factory: None,
+            size_in_code: None,
             numbers: Numbers::default(),
             listed: HashMap::new(),
             unreleased: HashMap::new(),

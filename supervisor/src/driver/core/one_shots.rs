@@ -77,6 +77,16 @@ struct Rounds {
     awaited: usize,
 }
 
+/// The futures that other one-shot futures have spawned during a phase with a deadline. They extend
+/// that deadline once. Other new work does not, because its source may stop only after the phase.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum FollowUps {
+    #[default]
+    None,
+    Spawned,
+    Awaited,
+}
+
 #[derive(Default)]
 pub(crate) struct OneShots {
     slots: Vec<Option<Arc<OneShot>>>,
@@ -93,6 +103,7 @@ pub(crate) struct OneShots {
     /// The latest deadline that the last stop has found, or `None` if a future has none.
     latest: Option<Instant>,
     rounds: Rounds,
+    follow_ups: FollowUps,
     /// When to wake which slot. The entry of a future that has exited stays, and does no harm.
     alarms: BTreeSet<(Instant, usize)>,
     /// Whether this turn has woken an overdue future, which exits once the supervisor yields.
@@ -180,8 +191,26 @@ impl OneShots {
     fn stop_all(&mut self) {
         self.to_stop = 0..self.slots.len();
         self.latest = Some(Instant::now());
+        self.follow_ups = FollowUps::None;
         self.rounds = Rounds::default();
         self.begin_round();
+    }
+
+    /// Records that a one-shot future has spawned another during the drain.
+    pub(crate) fn note_follow_up(&mut self) {
+        if self.follow_ups == FollowUps::None {
+            self.follow_ups = FollowUps::Spawned;
+        }
+    }
+
+    /// Extends an expired deadline to that of the follow-up work, and returns whether it has.
+    fn extend_for_follow_ups(&mut self) -> bool {
+        if self.follow_ups != FollowUps::Spawned || self.rounds.awaited == 0 {
+            return false;
+        }
+        self.follow_ups = FollowUps::Awaited;
+        self.to_stop = 0..self.slots.len();
+        true
     }
 
     /// Wakes a slice of the futures that were killed, or else of those that are to be stopped.
@@ -358,8 +387,9 @@ impl Core {
 
     /// Responds to `AwaitWork` once the wait is over.
     pub(super) fn advance_drain(&mut self, cell: &SupervisorCell) {
-        if self.one_shots.phase == Phase::Awaited
-            && (self.one_shots.is_empty() || self.one_shots.is_due())
+        let work = &mut self.one_shots;
+        if work.phase == Phase::Awaited
+            && (work.is_empty() || (work.is_due() && !work.extend_for_follow_ups()))
         {
             self.one_shots.phase = Phase::WithChildren;
             self.machine.handle(Event::WorkAwaited, self.now());

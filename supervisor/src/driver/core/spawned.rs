@@ -19,8 +19,8 @@ impl Core {
 
         if let Some(control) = child.handle().kind.spawned() {
             // Only a future without a token uses this, once the stop below reaches it. After a
-            // failure or for recycling, nothing has asked it to return, so it is not awaited.
-            let wait = if control.requests.locked().is_aborted || Self::stops_for_recycling(cell) {
+            // failure or for a restart, nothing has asked it to return, so it is not awaited.
+            let wait = if control.requests.locked().is_aborted || self.is_replaced(cell, key) {
                 Wait::No
             } else if self.stops_for_failure(cell) {
                 Wait::Interrupted {
@@ -40,8 +40,8 @@ impl Core {
             subtree
                 .parent_has_failure
                 .store(is_failure, Ordering::SeqCst);
-            let is_recycled = Self::stops_for_recycling(cell);
-            subtree.is_recycled.store(is_recycled, Ordering::SeqCst);
+            let is_replaced = self.is_replaced(cell, key);
+            subtree.is_replaced.store(is_replaced, Ordering::SeqCst);
             // If the subtree never starts again, its children's values can be dropped as they stop.
             if self.is_last_stop(cell, key) {
                 subtree.is_last.store(true, Ordering::SeqCst);
@@ -56,7 +56,7 @@ impl Core {
     pub(super) fn renew(&mut self, key: ChildKey) {
         self.with(key, |entry| {
             if let Some(subtree) = entry.supervisor() {
-                subtree.is_recycled.store(true, Ordering::SeqCst);
+                subtree.is_replaced.store(true, Ordering::SeqCst);
             }
             entry.kind.renew();
         });
@@ -75,9 +75,12 @@ impl Core {
         self.with(key, |entry| entry.kind.kill());
     }
 
-    /// Returns whether the supervisor stops only because it or an ancestor is recycled.
-    fn stops_for_recycling(cell: &SupervisorCell) -> bool {
-        cell.is_recycled.load(Ordering::SeqCst) && cell.grace_period().is_none()
+    /// Returns whether a child stops only because it or an ancestor is recycled, or is restarted by
+    /// an operator.
+    fn is_replaced(&self, cell: &SupervisorCell, key: ChildKey) -> bool {
+        let is_replaced =
+            cell.is_replaced.load(Ordering::SeqCst) || self.machine.is_stopping_for_restart(key);
+        is_replaced && cell.grace_period().is_none()
     }
 
     /// Returns whether the supervisor is stopping its children because of a failure that the
