@@ -395,3 +395,87 @@ fn state_that_could_not_be_recovered_is_not_stored() {
         assert_eq!(app.node(0).of(1).lines().await, Ok(vec![1]));
     });
 }
+
+/// Keeps its last verdict, and returns it by reference.
+#[derive(Clone, Serialize, Deserialize, Stored)]
+#[stored(name = "judge", version = 1)]
+struct Judge {
+    verdict: Result<u8, String>,
+}
+
+impl Default for Judge {
+    fn default() -> Self {
+        Self { verdict: Ok(0) }
+    }
+}
+
+#[treewarden::entity(name = "judges", key = u8, rollback_on_err)]
+impl Judge {
+    pub fn decide(&mut self, verdict: Result<u8, String>) -> &Result<u8, String> {
+        self.verdict = verdict;
+        &self.verdict
+    }
+
+    pub fn verdict(&self) -> Option<u8> {
+        self.verdict.clone().ok()
+    }
+}
+
+#[test]
+fn error_that_is_returned_by_reference_is_rolled_back() {
+    simulate_small(async || {
+        let app = start::<Judge>().await;
+        let judge = app.node(0).of(1);
+        assert_eq!(judge.decide(Ok(7)).await, Ok(Ok(7)));
+        assert_eq!(judge.decide(Err("no".into())).await, Ok(Err("no".into())));
+        assert_eq!(judge.verdict().await, Ok(Some(7)));
+    });
+}
+
+/// Names its type and the facade through `$crate`, and allows lints for the generated code.
+#[deny(deprecated, non_snake_case)]
+pub(crate) mod exported {
+    use serde::{Deserialize, Serialize};
+    pub(crate) use treewarden as facade;
+    use treewarden::app::Stored;
+
+    #[deprecated]
+    #[derive(Default, PartialEq, Serialize, Deserialize)]
+    pub(crate) struct Legacy(u8);
+
+    type Note = Option<String>;
+
+    #[derive(Clone, Default, Serialize, Deserialize, Stored)]
+    #[stored(name = "exported", version = 1)]
+    pub(crate) struct Exported;
+
+    macro_rules! exported {
+        () => {
+            #[treewarden::entity(name = "exported", key = u8, crate = $crate::app::macros::exported::facade)]
+            impl $crate::app::macros::exported::Exported {
+                pub fn note(&self, #[command(default)] _note: Note) {}
+            }
+        };
+    }
+    exported!();
+
+    #[derive(Clone, Default, Serialize, Deserialize, Stored)]
+    #[stored(name = "lenient", version = 1)]
+    struct Lenient;
+
+    #[treewarden::entity(name = "lenient", key = u8)]
+    #[allow(non_snake_case)]
+    impl Lenient {
+        #[allow(deprecated)]
+        pub fn echo(&self, #[command(default)] Old: Legacy) -> Legacy {
+            Old
+        }
+    }
+
+    #[test]
+    fn alias_of_option_with_a_default_is_not_written() {
+        let command = ExportedCommand::Note { _note: None };
+        let json = super::resend::<serde_json::Value>(command).unwrap();
+        assert_eq!(json.to_string(), r#"{"note":{}}"#);
+    }
+}

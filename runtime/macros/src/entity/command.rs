@@ -29,6 +29,8 @@ pub(super) struct Command {
     pub(super) parameters: Vec<Parameter>,
     /// The type that the caller receives, unless it is `()`.
     pub(super) reply: Option<Type>,
+    /// Whether the method returns `&T` for a reply of type `T`.
+    pub(super) returns_reference: bool,
 }
 
 pub(super) struct Parameter {
@@ -135,6 +137,8 @@ pub(super) fn take(
         is_mutating: check_signature(signature, is_event_sourced, &mut errors),
         parameters: parameters(inputs, entity, &mut errors),
         reply: returned(&signature.output).map(|ty| reply_type(ty, entity, &mut errors)),
+        returns_reference: returned(&signature.output)
+            .is_some_and(|ty| behind_reference(ty).is_some() && owned(ty).is_none()),
     };
 
     // `pub` marks a command, even if the entity's type is private.

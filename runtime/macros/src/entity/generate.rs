@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     arguments::facade,
-    expand::{copied_doc, selected, this},
+    expand::{copied_doc, inherited, selected, this},
     method::names_last,
 };
 
@@ -23,15 +23,38 @@ fn local(name: &str, shown_at: Span) -> Ident {
     Ident::new(name, Span::mixed_site().located_at(shown_at))
 }
 
+/// A path for an attribute of serde, which takes it as a string.
+struct PathText {
+    text: String,
+    /// The item that defines `text`, if the path contains `$crate`, which a string cannot express.
+    alias: Option<TokenStream>,
+}
+
+impl PathText {
+    /// `define` is the item that makes `name` an alias of `path`.
+    fn new(path: &TokenStream, name: &Ident, define: &TokenStream) -> Self {
+        let text = path.to_string();
+        if !text.contains("$crate") {
+            return Self { text, alias: None };
+        }
+        Self {
+            text: name.to_string(),
+            alias: Some(quote!(#[allow(dead_code, non_camel_case_types)] #define)),
+        }
+    }
+}
+
 impl Entity {
     pub(super) fn generate(&self) -> TokenStream {
         let block = &self.block;
-        let cfgs = selected(&block.attrs, &["cfg"]);
+        let inherited = inherited(&block.attrs);
         let mut items = vec![self.command_enum()];
+        items.extend(self.serde_path().alias);
+        items.extend(self.entity_path().alias);
         items.extend(self.defaults());
         items.push(self.implementation());
         items.extend(self.client());
-        quote!(#block #(#cfgs #items)*)
+        quote!(#block #(#inherited #items)*)
     }
 
     pub(super) fn facade(&self) -> TokenStream {
@@ -48,19 +71,34 @@ impl Entity {
         name.unwrap_or_else(|| format_ident!("{}Client", self.ident))
     }
 
+    /// The user's crate may not depend on serde, so the derives use the facade's re-export.
+    fn serde(&self) -> TokenStream {
+        let krate = self.facade();
+        quote!(#krate::__private::serde)
+    }
+
+    fn serde_path(&self) -> PathText {
+        let serde = self.serde();
+        let name = format_ident!("__serde_of_{}", self.command_name());
+        PathText::new(&serde, &name, &quote!(use #serde as #name;))
+    }
+
+    fn entity_path(&self) -> PathText {
+        let entity = &self.block.self_ty;
+        let name = format_ident!("__entity_of_{}", self.command_name());
+        PathText::new(&quote!(#entity), &name, &quote!(type #name = #entity;))
+    }
+
     /// Generates the enum with one variant for each command. A command without arguments is a
     /// struct variant too, so that it can gain one.
     fn command_enum(&self) -> TokenStream {
-        let krate = self.facade();
-        let serde = quote!(#krate::__private::serde);
-        // The user's crate may not depend on serde, so the derives use the facade's re-export.
-        // `#[serde(crate = ..)]` takes that path as a string.
-        let serde_path = serde.to_string().replace(' ', "");
+        let serde = self.serde();
+        let serde_path = self.serde_path().text.replace(' ', "");
         let doc = format!(" The commands of `{}`.", self.ident);
         let name = self.command_name();
 
         let variants = self.commands.iter().map(|command| {
-            let cfgs = selected(&command.attributes, &["cfg"]);
+            let inherited = inherited(&command.attributes);
             let doc = format!(" Calls `{}::{}`.", self.ident, command.method);
             let names = serde_names(&command.names);
             let variant = &command.variant;
@@ -72,7 +110,7 @@ impl Entity {
                 let Field { ident, owned, .. } = field;
                 quote!(#cfgs #[doc = #doc] #[serde(#names #default)] #ident: #owned,)
             });
-            quote!(#cfgs #[doc = #doc] #[serde(#names)] #variant { #(#fields)* },)
+            quote!(#inherited #[doc = #doc] #[serde(#names)] #variant { #(#fields)* },)
         });
 
         // Unknown fields are rejected, so that an older node does not silently ignore a new
@@ -91,8 +129,8 @@ impl Entity {
     /// An argument that has its default value is not written, so that older code accepts it.
     fn serde_default(&self, command: &Command, field: &Field) -> Option<TokenStream> {
         if let Some((get, is)) = default_functions(command, field) {
-            let entity = &self.block.self_ty;
-            let [get, is] = [get, is].map(|function| quote!(<#entity>::#function).to_string());
+            let entity = self.entity_path().text;
+            let [get, is] = [get, is].map(|function| format!("<{entity}>::{function}"));
             return Some(quote!(, default = #get, skip_serializing_if = #is));
         }
         names_last(&field.owned, "Option")
@@ -106,7 +144,7 @@ impl Entity {
     fn defaults(&self) -> Vec<TokenStream> {
         let entity = &self.block.self_ty;
         let of_command = |command: &Command| -> Vec<_> {
-            let of_method = selected(&command.attributes, &["cfg"]);
+            let of_method = inherited(&command.attributes);
             let fields = command.fields().filter_map(|(attributes, field)| {
                 let (get, is) = default_functions(command, field)?;
                 let default = field.default.as_ref()?;
@@ -305,8 +343,10 @@ impl Entity {
                 let reply = local("reply", ty.span());
                 let rollback = self.arguments.rollback_on_err;
                 let rollback = rollback.map(|()| quote!(if #is_err { #cx.roll_back(); }));
-                let check = (command.is_mutating || rollback.is_some())
-                    .then(|| quote!(let #is_err = #krate::app::Returned(&#reply).is_err();));
+                let dereference = command.returns_reference.then(|| quote!(*));
+                let check = (command.is_mutating || rollback.is_some()).then(
+                    || quote!(let #is_err = #krate::app::Returned(&#dereference #reply).is_err();),
+                );
                 let body = quote_spanned! {ty.span()=>
                     let #reply = #call;
                     #check
@@ -326,17 +366,17 @@ impl Entity {
             };
         }
 
-        let cfgs = selected(&command.attributes, &["cfg"]);
+        let inherited = inherited(&command.attributes);
         let fields = command.fields().map(|(attributes, Field { ident, .. })| {
             let cfgs = selected(attributes, &["cfg"]);
             quote!(#cfgs #ident)
         });
         let name = self.command_name();
-        quote!(#cfgs #name::#variant { #(#fields),* } => { #body })
+        quote!(#inherited #name::#variant { #(#fields),* } => { #body })
     }
 
     /// Generates the client's struct and its three `impl` blocks. They are separate items, because
-    /// `generate` puts the block's `cfg` attributes before each one.
+    /// `generate` puts the block's attributes before each one.
     ///
     /// The client has no inherent methods but the commands, so that every name is available.
     fn client(&self) -> [TokenStream; 4] {
@@ -393,7 +433,8 @@ impl Entity {
             vis,
             ..
         } = command;
-        let attributes = selected(&command.attributes, &["cfg", "deprecated"]);
+        let inherited = inherited(&command.attributes);
+        let deprecated = selected(&command.attributes, &["deprecated"]);
         let doc = copied_doc(&command.attributes, &self.ident, method);
 
         // The client takes the same types as the method, but the command must own its arguments.
@@ -419,7 +460,8 @@ impl Entity {
         let entity = &self.block.self_ty;
         let name = self.command_name();
         quote! {
-            #attributes
+            #inherited
+            #deprecated
             #doc
             #vis fn #method(&self #(, #parameters)*) -> #krate::app::Call<#entity, #reply> #bound {
                 self.0.call(#name::#variant { #(#fields),* })
