@@ -193,6 +193,14 @@ fn an_actor_on_a_thread_of_its_own_ends_with_its_runtime() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn key_function_of_a_replaced_policy_is_ignored() {
+    let fair = Mailbox::bounded(8).fair_by(|byte: &u8| *byte);
+    let mailbox = fair.overflow(treewarden_runtime::Overflow::Wait);
+    let options = SpawnOptions::new().mailbox(mailbox);
+    assert!(system().spawn_with(options, Puppet::default()).is_ok());
+}
+
+#[tokio::test(start_paused = true)]
 async fn spawn_errors_name_their_cause() {
     let system = system();
     let unknown = system.spawn_with(

@@ -89,7 +89,7 @@ use proc_macro::TokenStream;
 ///   `Take(Reply<u64>)`, and the client's `take()` returns an `Ask`.
 /// - `#[ask] fn later(&mut self, reply: Reply<u64>)` replies through `reply`, possibly later, and
 ///   has the return type of a tell. Its variant is `Later(Reply<u64>)`, and the client's `later()`
-///   returns an `Ask`.
+///   returns an `Ask`. A macro sees only names, so give another generic type named `Reply` an alias.
 /// - `#[hook]` moves `started`, `stopped` or `label` into `impl Actor` unchanged.
 /// - A method without an attribute stays an ordinary method.
 ///

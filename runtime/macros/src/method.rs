@@ -262,12 +262,12 @@ fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) ->
     let ty = &*argument.ty;
 
     // The actor supplies the context, so it is the only parameter that may be borrowed. Any
-    // borrowed `Context` is therefore taken to be the actor's, but an owned one without type
-    // arguments is a user's type and becomes a field.
+    // borrowed `Context` is therefore taken to be the actor's, but an owned one that does not
+    // name the actor is a user's type and becomes a field.
     if behind_reference(ty).is_some_and(|ty| names_last(ty, "Context")) {
         return Some(Input::Context(selected(&argument.attrs, &["cfg"])));
     }
-    if is_context(ty) {
+    if is_context_of(ty, actor) {
         let what = "the context is lent to the method: take `cx: &mut Context<Self>`";
         errors.at(ty, what);
         return None;
@@ -370,6 +370,15 @@ pub(crate) fn names_last(ty: &Type, name: &str) -> bool {
 /// Returns whether `ty` is `Context<..>`. A `Context` without type arguments is a user's type.
 pub(crate) fn is_context(ty: &Type) -> bool {
     last_segment(ty).is_some_and(|(last, arguments)| last == "Context" && !arguments.is_empty())
+}
+
+/// Returns whether `ty` is `Context<Self>`, however it names `Self`.
+pub(crate) fn is_context_of(ty: &Type, owner: &Type) -> bool {
+    let is_owner = |argument: &Type| {
+        let name = |ty| last_segment(ty).map(|(name, _)| name);
+        names_last(argument, "Self") || name(argument) == name(owner)
+    };
+    is_context(ty) && last_segment(ty).is_some_and(|(_, arguments)| is_owner(arguments[0]))
 }
 
 /// The `T` of `Reply<T>`.

@@ -905,3 +905,25 @@ mod allowed_lints {
         is_actor(OnBlock);
     }
 }
+
+#[tokio::test]
+async fn generic_context_of_the_user_is_an_ordinary_argument() {
+    mod job {
+        #[derive(Debug)]
+        pub(super) struct Context<T>(pub(super) T);
+    }
+
+    struct Runner;
+
+    #[treewarden::actor]
+    impl Runner {
+        #[ask]
+        fn run(&self, context: job::Context<u32>) -> u32 {
+            context.0
+        }
+    }
+
+    let system = System::new("test");
+    let runner = RunnerClient::from(system.spawn(Runner));
+    assert_eq!(runner.run(job::Context(7)).await, Ok(7));
+}

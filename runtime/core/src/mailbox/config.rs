@@ -202,7 +202,9 @@ impl Mailbox {
         message_of: fn(&T) -> &M,
         accessors: Accessors<T>,
     ) -> Result<QueueConfig<T>, WeighsOtherMessages> {
-        let key_of = match &self.key {
+        // A later policy replaces `fair_by`, and then never calls its function.
+        let key = self.key.as_ref();
+        let key_of = match key.filter(|_| matches!(self.policy, Policy::Fair)) {
             None => None,
             Some(erased) => {
                 let key_of = erased.key_of.downcast_ref::<KeyFn<M>>().cloned();

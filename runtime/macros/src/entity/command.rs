@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     errors::Errors,
-    method::{behind_reference, is_context, names_last, variant},
+    method::{behind_reference, is_context, is_context_of, names_last, variant},
     types::{bare, returned, without_self},
 };
 
@@ -268,7 +268,7 @@ fn field(
         None => (ty, None),
     };
     // `parameters` has already recognized a borrowed context, so this one is taken by value.
-    if is_context(&owned) {
+    if is_context_of(&owned, entity) {
         errors.at(
             &owned,
             "the context is borrowed: take `cx: &mut Context<Self>`",

@@ -26,7 +26,7 @@ pub struct DependencyConfig {
     throttle: ThrottleConfig,
     bulkhead: Option<BulkheadConfig>,
     rate: Option<RateConfig>,
-    queue_timeout: Duration,
+    queue_timeout: Option<Duration>,
 }
 
 impl DependencyConfig {
@@ -47,7 +47,7 @@ impl DependencyConfig {
             throttle,
             bulkhead: None,
             rate: None,
-            queue_timeout: answer_time_max,
+            queue_timeout: None,
         }
     }
 
@@ -59,7 +59,7 @@ impl DependencyConfig {
     }
 
     /// Sets the configuration of the circuit breaker. Its probe timeout is raised to twice the
-    /// timeout of an attempt, if it is shorter.
+    /// timeout of an attempt if it is shorter, but not above an hour.
     #[must_use]
     pub fn breaker(mut self, breaker: BreakerConfig) -> Self {
         self.breaker = breaker;
@@ -103,7 +103,7 @@ impl DependencyConfig {
     /// hour. The default is the timeout of an attempt. The wait does not count toward that timeout.
     #[must_use]
     pub fn queue_timeout(mut self, queue_timeout: Duration) -> Self {
-        self.queue_timeout = queue_timeout;
+        self.queue_timeout = Some(queue_timeout);
         self
     }
 
@@ -112,21 +112,23 @@ impl DependencyConfig {
         let bounds = Bounds("dependency");
         let timeouts = Duration::from_millis(1)..=HOUR;
         bounds.within("answer_time_max", self.answer_time_max, timeouts)?;
-        bounds.within("queue_timeout", self.queue_timeout, Duration::ZERO..=HOUR)?;
+        let wait_max = self.queue_timeout.unwrap_or(self.answer_time_max);
+        bounds.within("queue_timeout", wait_max, Duration::ZERO..=HOUR)?;
         if let Some(weight_max) = self.bulkhead.and_then(|bulkhead| bulkhead.weight_max) {
             let bound = "not be set, because attempts have no weight";
             return Err(bounds.refuse("bulkhead(weight_max)", &weight_max, bound));
         }
 
         let has_queues = self.bulkhead.is_some() || self.rate.is_some();
-        let queue_timeout = has_queues.then_some(self.queue_timeout);
-        let attempt_time = self.answer_time_max + queue_timeout.unwrap_or_default();
+        let attempt_time =
+            self.answer_time_max + if has_queues { wait_max } else { Duration::ZERO };
         let retry = match self.retry {
             Some(retry) => retry,
             None => RetryConfig::default().budget(Arc::new(BudgetConfig::default().build()?)),
         };
         let retry = retry.for_attempts_of(attempt_time).build()?;
         let timeout = self.answer_time_max.min(retry.attempt_time_max());
+        let queue_timeout = has_queues.then(|| self.queue_timeout.unwrap_or(timeout));
 
         let name = Arc::new(self.name.map_or_else(OnceLock::new, OnceLock::from));
         let logged_name = name.clone();

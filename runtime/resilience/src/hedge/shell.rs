@@ -48,14 +48,19 @@ impl Hedge {
                 }
             });
 
-            // Poll the attempts first, because a ready response needs no hedge.
+            // A busy attempt can use up the task's budget, and whatever is polled after it then stays
+            // pending. The timer is therefore polled first, and the attempts take turns.
             let event = poll_fn(|context| {
+                let due = hedge_due.as_mut().poll(context);
+
+                // A ready response needs no hedge.
                 for (index, (_, future)) in running.iter_mut().enumerate() {
                     if let Poll::Ready(outcome) = future.as_mut().poll(context) {
                         return Poll::Ready(Event::Ended(index, outcome));
                     }
                 }
-                hedge_due.as_mut().poll(context).map(|()| Event::HedgeDue)
+                running.rotate_left(1);
+                due.map(|()| Event::HedgeDue)
             });
 
             match event.await {

@@ -175,6 +175,24 @@ async fn run_drops_losing_attempts_and_can_be_spawned() {
     assert_eq!(Arc::strong_count(&alive), 1);
 }
 
+#[cfg(feature = "tokio")]
+#[tokio::test(start_paused = true)]
+async fn attempt_that_uses_up_the_budget_of_its_task_is_hedged() {
+    let hedge = fixed(2).build().unwrap();
+    let attempt = async |number| {
+        let polls = if number == 1 { 100_000 } else { 1 };
+        for _ in 0..polls {
+            tokio::task::coop::consume_budget().await;
+        }
+        Ok::<_, ()>(number)
+    };
+
+    // The paused clock does not advance while an attempt is busy.
+    let clock = tokio::spawn(tokio::time::advance(ms(20)));
+    assert_eq!(hedge.run(Idempotency::Natural, attempt).await, Ok(2));
+    clock.await.unwrap();
+}
+
 #[test]
 fn out_of_range_config_is_rejected_by_field_name() {
     let percentile =

@@ -89,7 +89,7 @@ pub fn choose(routing: Routing, draw: Draw, candidates: &impl Candidates) -> Opt
         (Some(key), _) => highest(key, candidates),
         (None, Routing::Rendezvous) => highest(draw.random, candidates),
         (None, Routing::RoundRobin) => at_turn(draw, candidates),
-        (None, Routing::LeastLoaded) => least_loaded(draw.turn, candidates),
+        (None, Routing::LeastLoaded) => least_loaded(draw, candidates),
         (None, Routing::PowerOfTwo(_)) => sooner_of_two(draw.random, candidates),
     }
 }
@@ -120,10 +120,12 @@ fn at_turn(draw: Draw, candidates: &impl Candidates) -> Option<usize> {
     }
 }
 
-fn least_loaded(turn: usize, candidates: &impl Candidates) -> Option<usize> {
+fn least_loaded(draw: Draw, candidates: &impl Candidates) -> Option<usize> {
+    // The first candidate wins a tie.
+    let first = at_turn(draw, candidates)?;
     let count = candidates.count();
     (0..count)
-        .map(|offset| (turn % count + offset) % count)
+        .map(|offset| (first + offset) % count)
         .filter(|&index| candidates.is_eligible(index))
         .min_by_key(|&index| candidates.outstanding(index))
 }
@@ -271,7 +273,7 @@ mod tests {
 
     #[test]
     fn share_of_an_ineligible_worker_is_spread_evenly() {
-        for routing in [Routing::RoundRobin, P2C, Routing::Rendezvous] {
+        for routing in ALL {
             let mut workers = idle(5);
             workers[2].eligible = false;
             let shares = shares(routing, &workers, 10_000);

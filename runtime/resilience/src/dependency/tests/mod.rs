@@ -211,6 +211,22 @@ async fn rate_limit_queues_attempts_and_then_names_its_delay() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn default_queue_timeout_follows_a_shorter_attempt_timeout() {
+    let bank = DependencyConfig::new(secs(10))
+        .retry(
+            RetryConfig::default()
+                .attempts_max(1)
+                .attempt_timeout(ms(100)),
+        )
+        .rate(RateConfig::new(1, secs(8)))
+        .build()
+        .unwrap();
+    assert_eq!(take(&bank, ms(10)).await, Ok(()));
+    let second = take(&bank, ms(10)).await;
+    assert_eq!(second.unwrap_err().reason, Reason::RateLimited);
+}
+
+#[tokio::test(start_paused = true)]
 async fn long_timeout_is_not_cut_short_by_a_default() {
     let plain = DependencyConfig::new(secs(120));
     for config in [plain.clone(), plain.retry(RetryConfig::default())] {
