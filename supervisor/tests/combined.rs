@@ -371,3 +371,19 @@ async fn backoff_of_a_recycled_child_does_not_hold_up_the_next_recycling() {
     sleep(10 * SECOND).await;
     assert_eq!(log.take(), "+b -b +b");
 }
+
+#[tokio::test(start_paused = true)]
+async fn group_restart_leaves_out_a_child_that_has_failed_permanently() {
+    let log = Log::default();
+    let app = Supervisor::one_for_all("app").intensity(10, SECOND);
+    let tree = start(app.children([starts_once("a", &log), puppet("b", &log)])).await;
+    crash(&tree, "a").await;
+
+    for _ in 0..2 {
+        log.take();
+        crash(&tree, "b").await;
+        assert_eq!(log.take(), "-b +b");
+        assert!(tree.restart_child("a").await.is_err());
+        assert_eq!(log.take(), "!a");
+    }
+}

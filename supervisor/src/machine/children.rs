@@ -102,6 +102,8 @@ pub struct Child<H, R> {
     /// Whether this incarnation exceeded its start timeout. It is being killed, so a late `Started`
     /// is ignored.
     pub(crate) is_start_overdue: bool,
+    /// Whether the latest start has failed permanently, so that a group restart leaves the child out.
+    pub(crate) has_failed_permanently: bool,
     /// Why the incarnation ended, while the status is `Ended`.
     pub(crate) ended_with: Option<R>,
     /// Why the restart is delayed, while the status is `Restarting`.
@@ -421,6 +423,7 @@ impl<H, R> Children<H, R> {
             restarts: 0,
             started_at: Duration::ZERO,
             is_start_overdue: false,
+            has_failed_permanently: false,
             ended_with: None,
             pause: None,
         });

@@ -44,7 +44,9 @@ impl<H, R: Reason> Machine<H, R> {
         let mut next = self.children.last();
         while let Some(key) = next.filter(|key| !self.is_group_end(*key, origin)) {
             next = self.children.earlier(key);
-            if self.is_stopped(key) && !self.is_held(key) {
+            let child = self.children.get(key);
+            let would_fail = child.is_some_and(|child| child.has_failed_permanently);
+            if self.is_stopped(key) && !self.is_held(key) && !would_fail {
                 self.await_group(key, now);
             }
         }

@@ -66,6 +66,7 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key) else { return };
         child.generation += 1;
         child.is_start_overdue = false;
+        child.has_failed_permanently = false;
         let generation = child.generation;
         let timeout = child.spec.start_timeout;
         let restart = child.spec.restart;
@@ -191,6 +192,7 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key) else { return };
         child.record_failure(now, reason.clone());
         child.count_failure(now);
+        child.has_failed_permanently = reason.is_permanent();
         let id = child.spec.id.clone();
         let generation = child.generation;
 
