@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
 use treewarden_runtime::host::Life;
-use treewarden_runtime::{Dispatcher, Failure};
+use treewarden_runtime::{Dispatcher, ExitReason, Failure};
 use treewarden_supervisor::{
-    Child, ChildContext, ChildKind, Report, Restart, Shutdown, Supervisor, Tree,
+    Child, ChildContext, ChildKind, Recycle, Report, Restart, Shutdown, Supervisor, Tree,
 };
 
 use crate::common::{Log, Order, actor, next, puppet, system};
@@ -203,4 +203,45 @@ async fn dynamic_supervisor_abandons_a_child_that_hangs_in_its_start() {
     let child = child.start_timeout(SECOND).shutdown(Shutdown::Infinity);
     assert!(timeout(10 * SECOND, tree.start_child(child)).await.is_err());
     assert!(timeout(60 * SECOND, tree.shutdown()).await.is_ok());
+}
+
+/// Exits only for recycling, and then hangs in its next start.
+struct DeafAfterRecycling(ChildContext);
+
+impl ChildKind for DeafAfterRecycling {
+    fn kind(&self) -> Cow<'static, str> {
+        "deaf".into()
+    }
+
+    fn start(&mut self, incarnation: u64) {
+        if incarnation == 1 {
+            self.0.observer().on_life(Life::Started { incarnation });
+        }
+    }
+
+    fn renew(&mut self) {
+        self.0.observer().on_life(Life::Exited {
+            incarnation: 1,
+            reason: ExitReason::Shutdown,
+            suspect: None,
+        });
+    }
+
+    fn stop(&mut self) {}
+
+    fn kill(&mut self) {}
+}
+
+#[tokio::test(start_paused = true)]
+async fn shutdown_abandons_a_killed_start_that_a_group_restart_awaits() {
+    let child = Child::custom("deaf", |context| Ok(Box::new(DeafAfterRecycling(context))))
+        .recycle(Recycle::new().age(SECOND))
+        .start_timeout(SECOND)
+        .shutdown(Shutdown::Infinity);
+    let app = Supervisor::one_for_all("app").child(puppet("a", &Log::default()));
+    let tree = start_abandoning(app.child(child)).await;
+    sleep(4 * SECOND).await;
+    actor(&tree, "a").tell(Order::Fail).await.unwrap();
+    sleep(10 * SECOND).await;
+    assert_shutdown_abandons_deaf(&tree).await;
 }

@@ -36,7 +36,7 @@ impl<H, R: Reason> Machine<H, R> {
         };
         let shutdown = child.spec.shutdown;
         let status = child.status();
-        let is_killed_in_start = status == Status::Starting && child.is_start_overdue;
+        let is_killed_in_start = child.is_start_overdue;
 
         // A long run resets the backoff, even though it ends with a stop.
         if status == Status::Running {
@@ -64,8 +64,8 @@ impl<H, R: Reason> Machine<H, R> {
                 self.tell_own_restart(key, restart_after);
 
                 // The child was reported as hung before this shutdown, which may now abandon it.
-                let has_no_deadline_left =
-                    self.deadline.is_none() && shutdown != Shutdown::Infinity;
+                let is_killed_by_now = is_killed_in_start || shutdown != Shutdown::Infinity;
+                let has_no_deadline_left = self.deadline.is_none() && is_killed_by_now;
                 if has_no_deadline_left && self.flags.abandon_hung {
                     self.expect_end_of_killed(now);
                 }
