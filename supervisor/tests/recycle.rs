@@ -505,3 +505,22 @@ async fn changed_policy_applies_to_a_running_child() {
     }
     assert_eq!(actor(&tree, "a").incarnation(), 2);
 }
+
+#[tokio::test(start_paused = true)]
+async fn stop_reports_the_queue_that_recycling_has_left_behind() {
+    for is_planned in [false, true] {
+        let tree = start(Supervisor::one_for_one("app").child(slow("a").drain(true))).await;
+        let a: ActorRef<Step> = tree.actor("a").unwrap();
+        assert!(a.try_tell(Step::Sleep(2 * SECOND)).is_ok());
+        assert!(a.try_tell(Step::Sleep(SECOND)).is_ok());
+
+        // The cleanup has begun, so the actor can no longer drain.
+        sleep(Duration::from_millis(2100)).await;
+        let mut plan = treewarden_supervisor::ShutdownPlan::new();
+        if is_planned {
+            plan = plan.child("a");
+        }
+        let report = plan.run(&tree).await.tree;
+        assert_eq!(report.unfinished, ["/app/a".into()], "{is_planned}");
+    }
+}

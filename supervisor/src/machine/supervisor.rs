@@ -648,7 +648,9 @@ impl<H, R: Reason> Machine<H, R> {
             return self.start_renewed(key, now);
         }
 
-        if self.stop_cause().is_some() && self.is_finished_with(key) {
+        // A plan is part of a shutdown, whose report names a child that has left its queue behind.
+        let is_stopped_by_shutdown = self.stop_cause().is_some() && self.is_finished_with(key);
+        if is_stopped_by_shutdown || self.is_held_by_plan(key) {
             self.cancel_renewal(key);
         }
         self.answer_ahead_of_turn(key);
