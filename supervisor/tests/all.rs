@@ -49,6 +49,7 @@ mod slices;
 mod spawn;
 mod spawn_shutdown;
 mod stop_order;
+mod stop_ways;
 mod storm;
 mod subtrees;
 mod tasks;

@@ -1,11 +1,12 @@
 //! The state that a spawned child shares with its handle and with its supervisor.
 
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 
 use crate::machine::{ChildKey, Shutdown};
+use crate::spawn::Serving;
 
 /// Whether a future without a token keeps running after a stop command.
 #[derive(Clone, Copy, Debug, Default)]
@@ -42,6 +43,8 @@ pub struct Control {
     pub(crate) has_handle: bool,
     /// Set at the child's first start.
     pub(crate) key: OnceLock<ChildKey>,
+    /// Set when the child is built, if it is a server.
+    pub(crate) serving: OnceLock<Arc<Serving>>,
     pub(crate) requests: Mutex<Requests>,
     /// Notified by an abort, for a future that keeps running after its stop command.
     pub(crate) aborted: Notify,

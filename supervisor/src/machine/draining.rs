@@ -19,7 +19,8 @@ use std::time::Duration;
 use super::command::TimerSubject;
 use super::supervisor::Activity;
 use super::{
-    ChildKey, ChildRole, ChildSpec, ExitCause, Machine, Reason, Report, Shutdown, Status, Strategy,
+    CallId, ChildKey, ChildRole, ChildSpec, ExitCause, Machine, Reason, Report, Shutdown, Status,
+    Strategy,
 };
 
 /// An action that only a driver with work in flight and a shutdown report has to execute.
@@ -32,6 +33,9 @@ pub(crate) enum DrainCommand {
     AwaitWork,
     /// Drop the work in flight because a group restarts, unless a shutdown has promised it its time.
     DropWork,
+    /// Start the shutdown time of this child's connections if it is a server, and hold back the reply
+    /// to this call until they have ended.
+    StopConnections { child: ChildKey, call: CallId },
     /// Let this child accept messages after its drain, because the supervisor will be restarted.
     AwaitRestart { child: ChildKey },
     /// Record that the supervisor stops while this child is waiting for its restart.

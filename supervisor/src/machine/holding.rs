@@ -12,6 +12,7 @@
 use std::collections::HashMap;
 use std::sync::Weak;
 
+use super::draining::DrainCommand;
 use super::{Answer, CallId, ChildKey, Machine, Reason, Restart};
 
 /// How long a child is held.
@@ -68,6 +69,7 @@ impl<H, R: Reason> Machine<H, R> {
             self.holds.asked.insert(key, call);
             self.tell_own_restart(key, Restart::Temporary);
             self.command_end(key);
+            self.command_drain(DrainCommand::StopConnections { child: key, call });
         }
     }
 

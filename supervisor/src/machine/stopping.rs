@@ -248,6 +248,10 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(status) = self.visit(key).map(|child| child.status()) else {
             return;
         };
+
+        // Connections may outlive their accept loop, so this does not depend on the status.
+        self.command_drain(DrainCommand::StopConnections { child: key, call });
+
         if self.stop(key, Restart::Temporary, now) == Stopping::Waits {
             self.activity = Activity::TerminateForCall {
                 call,

@@ -11,7 +11,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::{Owner, contain, when_unlocked};
 use treewarden_runtime::{AddressState, ExitReason, Failure};
 
-use super::grace;
+use super::{Serving, grace};
 use crate::child::{TaskContext, TaskFactory, TaskFuture, TaskKind};
 use crate::driver::ChildSite;
 use crate::driver::control::{Control, Wait};
@@ -34,6 +34,8 @@ pub(super) enum Stops {
 pub(super) struct Recipe {
     pub(super) make: Arc<Mutex<TaskFactory>>,
     pub(super) stops: Stops,
+    /// Is set for a server.
+    pub(super) serving: Option<Arc<Serving>>,
     /// The location of errors that have none.
     pub(super) spawned_at: &'static Location<'static>,
 }
@@ -121,6 +123,9 @@ impl SpawnedKind {
         let log = context.log.clone();
         let supervisor = site.supervisor();
         let shared = control.clone();
+        if let Some(serving) = &recipe.serving {
+            control.serving.get_or_init(|| serving.clone());
+        }
 
         let start = move |cx: TaskContext| -> TaskFuture {
             // Otherwise a panic in `make` would be a failed start, which is not retried.
@@ -187,6 +192,9 @@ impl ChildKind for SpawnedKind {
 
     fn start(&mut self, incarnation: u64) {
         self.control.set_wait(Wait::No);
+        if let Some(serving) = self.control.serving.get() {
+            serving.begin_incarnation();
+        }
         if let Some(task) = &mut self.task {
             task.start(incarnation);
         }

@@ -8,6 +8,7 @@
 //! | `kind` | the child kind, which reports its exit to the handle |
 //! | `once` | the task of a one-shot future |
 //! | `server` | the accept loop of a server |
+//! | `serving` | the listener and the connections of a server, as its supervisor stops them |
 //!
 //! It is meant for existing programs, so a spawned child must not stop anything that a tokio task
 //! would not. It is restarted alone, without a limit and with growing delays. When it completes, it
@@ -19,6 +20,11 @@ mod once;
 mod outcome;
 #[cfg(feature = "server")]
 mod server;
+#[cfg_attr(
+    not(feature = "server"),
+    allow(dead_code, reason = "no child is a server")
+)]
+mod serving;
 
 use std::borrow::Cow;
 use std::future::Future;
@@ -39,6 +45,7 @@ pub(crate) use self::once::{OneShot, as_source};
 pub use self::outcome::Outcome;
 #[cfg(feature = "server")]
 pub use self::server::Listener;
+pub(crate) use self::serving::{Connections, Serving};
 use crate::child::{TaskContext, TaskFuture};
 use crate::driver::control::{Control, Requests};
 use crate::driver::core::Message;
@@ -63,6 +70,7 @@ impl Recipe {
         Recipe {
             make: Arc::new(Mutex::new(make)),
             stops,
+            serving: None,
             spawned_at: Location::caller(),
         }
     }
@@ -261,8 +269,9 @@ impl Tree {
     ///   latest deadline of the futures that were already running. If one of those has spawned it,
     ///   they wait until its own deadline. If futures without a timeout keep arriving, the shutdown
     ///   proceeds after it has waited eight times for all that were running.
-    /// - **When its supervisor restarts a group, gives up, or is restarted or killed**, it is
-    ///   dropped at once. During a shutdown or its plan, only a kill takes its time away.
+    /// - **When its supervisor restarts a group, gives up, is killed, or is stopped because of a
+    ///   failure above it**, it is dropped at once. During a shutdown or its plan, only a kill takes
+    ///   its time away.
     ///
     /// If the supervisor has exited or is [full](crate::Supervisor::children_max), the future is
     /// dropped, and both the log and [`Spawned`] report that.
@@ -397,6 +406,8 @@ impl Spawned {
 
     /// Stops the child, without waiting for it. It is not restarted. A running child is stopped at
     /// once, even while its supervisor starts or stops a sibling.
+    ///
+    /// The connections of a server have their shutdown time, for which the handle does not wait.
     pub fn abort(&self) {
         match &self.0 {
             Handle::Restarted { control, tree, .. } => {

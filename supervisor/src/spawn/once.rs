@@ -20,6 +20,7 @@ use treewarden_runtime::ExitReason;
 use treewarden_runtime::plumbing::{Contained, contain, log_drop_panic};
 
 use super::kind::not_started;
+use super::serving::OpenConnection;
 use crate::child::TaskFuture;
 use crate::driver::SupervisorCell;
 use crate::driver::control::Control;
@@ -74,6 +75,8 @@ pub(super) struct Setting {
     /// The server of a connection. Its current setting takes precedence, because its handle or a
     /// change may set that after the connection has started.
     pub(super) server: Option<Arc<Control>>,
+    /// Tells a connection when its server alone is stopped.
+    pub(super) connection: Option<OpenConnection>,
     /// The token of a connection. A stop cancels it here, because its server may be gone.
     #[cfg(feature = "server")]
     pub(super) token: Option<tokio_util::sync::CancellationToken>,
@@ -321,7 +324,8 @@ impl Task {
             if orders.is_killed(self.shared.number) {
                 return Poll::Ready(End::Cut(ExitReason::Killed));
             }
-            if orders.is_stopping() {
+            let connection = state.setting.connection.as_ref();
+            if orders.is_stopping() || connection.is_some_and(OpenConnection::is_stopped) {
                 state.stopped_at.get_or_insert_with(Instant::now);
             }
 

@@ -14,10 +14,12 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::Dispatcher;
+use treewarden_runtime::plumbing::Contained;
 
 use super::kind::{Recipe, SpawnedKind, Stops};
 use super::once::{self, Setting};
-use super::{Outcome, Spawned};
+use super::serving::ListenerShare;
+use super::{Outcome, Serving, Spawned};
 use crate::child::{TaskContext, TaskFuture};
 use crate::driver::SupervisorCell;
 use crate::driver::core::Core;
@@ -110,6 +112,9 @@ impl Tree {
     /// - **When the tree shuts down**, the server stops first, and closes the listener. The token
     ///   of each handler is cancelled, so that an idle connection can return. The connections have
     ///   five seconds, or the time that [`Spawned::shutdown`] sets. Then the other children stop.
+    /// - **When only the server is stopped**, the connections have the same time.
+    ///   [`terminate_child`](Self::terminate_child) and a [plan](crate::ShutdownPlan::child) wait for
+    ///   them, so a handler must not await the stop of its own server.
     /// - **In a group restart**, the connections are dropped, and the listener stays open.
     ///
     /// A restart of the supervisor itself restores only its listed children, so use
@@ -133,7 +138,8 @@ impl Child {
     /// root, where a restart of the supervisor must restore the server. Otherwise, use
     /// [`Tree::serve`].
     ///
-    /// The listener stays open while the child or its supervisors restart.
+    /// The listener stays open while the child or its supervisors restart, and after
+    /// [`Tree::terminate_child`]. A [plan](crate::ShutdownPlan::child) closes it.
     /// [`shutdown`](Self::shutdown) sets the time of the connections, and a named
     /// [`dispatcher`](Self::dispatcher) runs them.
     #[track_caller]
@@ -167,9 +173,30 @@ impl Child {
 
 type Handler<C> = dyn FnMut(C, CancellationToken) -> TaskFuture + Send;
 
+/// Keeps a listener open until it is emptied.
+type Share<L> = Mutex<Option<Arc<tokio::sync::Mutex<L>>>>;
+
+/// One of the children that were built from a server.
+struct ServerCopy<L: Listener> {
+    server: Arc<Server<L>>,
+    share: Share<L>,
+}
+
+impl<L: Listener> ListenerShare for ServerCopy<L> {
+    fn release(&self, path: &Arc<str>) {
+        for share in [&self.share, &self.server.reserve] {
+            // The listener's destructor is the user's code.
+            let listener = share.locked().take();
+            drop(Contained::new(listener, path.clone()));
+        }
+    }
+}
+
 /// The parts of a server that outlive the incarnations of its accept loop.
 struct Server<L: Listener> {
-    listener: tokio::sync::Mutex<L>,
+    listener: Weak<tokio::sync::Mutex<L>>,
+    /// Keeps the listener open for the children that have yet to be built.
+    reserve: Share<L>,
     handler: Arc<Mutex<Handler<L::Connection>>>,
     connection_name: String,
     created_at: &'static Location<'static>,
@@ -186,8 +213,10 @@ impl<L: Listener> Server<L> {
             let handling = handler(connection, stop);
             Box::pin(futures_util::FutureExt::map(handling, Outcome::into_result))
         };
+        let listener = Arc::new(tokio::sync::Mutex::new(listener));
         Arc::new(Server {
-            listener: tokio::sync::Mutex::new(listener),
+            listener: Arc::downgrade(&listener),
+            reserve: Mutex::new(Some(listener)),
             handler: Arc::new(Mutex::new(handler)),
             connection_name: format!("{name}-connection"),
             created_at: Location::caller(),
@@ -200,9 +229,18 @@ impl<L: Listener> Server<L> {
         supervisor: Weak<SupervisorCell>,
         runtime: Option<Handle>,
     ) -> Recipe {
-        Recipe::new(Stops::ByToken, move |cx| {
-            self.clone().run(cx, supervisor.clone(), runtime.clone())
-        })
+        let copy = Arc::new(ServerCopy {
+            share: Mutex::new(self.listener.upgrade()),
+            server: self,
+        });
+        let share: Weak<ServerCopy<L>> = Arc::downgrade(&copy);
+
+        let mut recipe = Recipe::new(Stops::ByToken, move |cx| {
+            let server = copy.server.clone();
+            server.run(cx, supervisor.clone(), runtime.clone())
+        });
+        recipe.serving = Some(Arc::new(Serving::new(share)));
+        recipe
     }
 
     /// Accepts connections until the child is stopped or the listener has no more.
@@ -216,6 +254,14 @@ impl<L: Listener> Server<L> {
             return;
         };
         let runtime = runtime.as_ref().unwrap_or(&cell.work_runtime);
+        let Some(listener) = self.listener.upgrade() else {
+            let path = &**cx.path();
+            tracing::warn!(
+                path,
+                "{path} accepts no connections: a shutdown plan has closed its listener"
+            );
+            return;
+        };
 
         // The connections are asked to return when this loop is stopped, killed or crashes.
         let stop_all = CancellationToken::new();
@@ -225,7 +271,7 @@ impl<L: Listener> Server<L> {
             let accepted = tokio::select! {
                 biased;
                 () = cx.cancelled() => return,
-                accepted = accept(&self.listener, &cell, cx.path()) => accepted,
+                accepted = accept(&listener, &cell, cx.path()) => accepted,
             };
             let Some(connection) = accepted else {
                 // The end of the listener is no reason to interrupt its connections.
@@ -289,9 +335,14 @@ impl<L: Listener> Server<L> {
 fn setting_of(core: &Core, cell: &SupervisorCell, path: &str) -> Option<Setting> {
     let name = path.strip_prefix(&*cell.path)?.strip_prefix('/')?;
     let server = core.machine.child(core.key_of(name)?)?;
+    let control = server.handle().kind.spawned()?;
     Some(Setting {
         shutdown: server.spec().shutdown,
-        server: server.handle().kind.spawned().cloned(),
+        server: Some(control.clone()),
+        connection: control
+            .serving
+            .get()
+            .map(|serving| serving.open_connection()),
         token: None,
     })
 }

@@ -165,7 +165,8 @@ impl Tree {
 
     /// Stops a child according to its specification, and resolves when it has exited. A pending
     /// restart is cancelled. It is not an error if the child is not running. Its specification is
-    /// kept, unless the child is temporary or dynamic.
+    /// kept, unless the child is temporary or dynamic. For a server, the call also waits until its
+    /// connections have ended or exceeded their time.
     ///
     /// Under `one_for_all` and `rest_for_one`, the next failure that restarts the child's group
     /// starts the child again, as in OTP. If the group waits for the restart of this child, the

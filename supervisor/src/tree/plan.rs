@@ -6,7 +6,7 @@
 //! must notice, and a queue must drain. A plan orders these steps. A step that misses its deadline
 //! is abandoned and named in the report, and the next phase begins.
 
-use std::collections::HashSet;
+use std::collections::HashMap;
 use std::fmt;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
@@ -24,6 +24,7 @@ use crate::driver::SupervisorCell;
 use crate::error::CallError;
 use crate::events::report::ShutdownReport;
 use crate::machine::Hold;
+use crate::spawn::Serving;
 
 /// The runbook names this target, so it does not follow the path of the module.
 const LOG_TARGET: &str = "treewarden_supervisor::plan";
@@ -74,6 +75,29 @@ enum Step {
     Child,
 }
 
+/// A child that existed when the plan began.
+struct Known {
+    supervisor: Arc<SupervisorCell>,
+    /// The connections of a server may outlive it.
+    server: Option<Arc<Serving>>,
+}
+
+impl Known {
+    fn find(tree: &Tree, path: &str) -> Option<Self> {
+        let (supervisor, key) = tree.cell.locate(tree.below(path))?;
+        let server = supervisor.core.locked().serving(key);
+        Some(Known { supervisor, server })
+    }
+
+    /// Drains the connections that the child has left behind.
+    async fn drain(&self) {
+        let Some(server) = &self.server else { return };
+        let cell = &self.supervisor;
+        let connections = cell.core.locked().stop_connections(cell, server);
+        connections.drained().await;
+    }
+}
+
 impl ShutdownPlan {
     /// Creates a plan that only shuts down the tree. That is always the last step.
     pub fn new() -> Self {
@@ -115,6 +139,10 @@ impl ShutdownPlan {
     /// timeout of each only when the previous one has exited. While the plan runs, a restart of the
     /// child's group or supervisor does not start the child again. A group that waits for the
     /// child's backoff restarts without it.
+    ///
+    /// The step of a server lasts until its connections have ended. In a plan that runs on the root,
+    /// a step also closes the listener of a server, or those of a subtree. They stay closed even if
+    /// the plan is dropped. Other one-shot futures drain only when their supervisor stops.
     pub fn child(self, path: impl Into<Arc<str>>) -> Self {
         self.step(path.into(), Step::Child)
     }
@@ -144,8 +172,8 @@ impl ShutdownPlan {
         // A child may exit and be removed before its step, for example because of an earlier one.
         let steps = self.phases.iter().flat_map(|phase| &phase.steps);
         let children = steps.filter(|(_, step)| matches!(step, Step::Child));
-        let mut known: HashSet<_> = children.map(|(name, _)| name.clone()).collect();
-        known.retain(|name| tree.cell.locate(tree.below(name)).is_some());
+        let known = children.filter_map(|(name, _)| Some((name.clone(), Known::find(tree, name)?)));
+        let known: HashMap<_, _> = known.collect();
 
         let mut phases = Vec::new();
         for phase in self.phases {
@@ -182,7 +210,7 @@ impl Phase {
     /// Runs the steps concurrently, until all have finished or the deadline has passed. The
     /// remaining steps are dropped on return. `known` has the children that existed when the plan
     /// began.
-    async fn run(self, tree: &Tree, hold: &Hold, known: &HashSet<Arc<str>>) -> PhaseReport {
+    async fn run(self, tree: &Tree, hold: &Hold, known: &HashMap<Arc<str>, Known>) -> PhaseReport {
         let began = Instant::now();
         let deadline = began + capped(self.deadline);
 
@@ -195,7 +223,7 @@ impl Phase {
             .map(|(position, (name, step))| async move {
                 let outcome = match step {
                     Step::Action(action) => run_action(Contained::new(action, name.clone())).await,
-                    Step::Child => stop_child(tree, &name, hold, known.contains(&name)).await,
+                    Step::Child => stop_child(tree, &name, hold, known.get(&name)).await,
                 };
                 (position, name, outcome)
             })
@@ -246,14 +274,23 @@ async fn run_action(mut action: Contained<Action, Arc<str>>) -> Outcome {
     .await
 }
 
-async fn stop_child(tree: &Tree, path: &str, hold: &Hold, is_known: bool) -> Outcome {
+async fn stop_child(tree: &Tree, path: &str, hold: &Hold, known: Option<&Known>) -> Outcome {
     let stopped = match (tree.cell.locate(tree.below(path)), path.rsplit_once('/')) {
         (Some((cell, key)), _) => {
             cell.core.locked().machine.hold(key, hold.clone());
+            // After the plan of a subtree, its parent may start the servers again.
+            if tree.cell.is_root() {
+                cell.core.locked().release_listeners(key);
+            }
             Tree { cell }.terminate_child(key).await
         }
 
-        (None, _) if is_known || tree.cell.has_ended() => Ok(()),
+        (None, _) if known.is_some() || tree.cell.has_ended() => {
+            if let Some(known) = known {
+                known.drain().await;
+            }
+            Ok(())
+        }
 
         // The call shows whether the child is missing because its supervisor has exited.
         (None, None) => tree.terminate_child(path).await,

@@ -265,6 +265,16 @@ async fn end(random: &mut Random, world: &Arc<World>) -> Option<ShutdownReport> 
             plan.child("left").run(tree).await;
             Some(tree.shutdown().await)
         }
+        5 => {
+            // The hand-written listener has no step that drains its requests.
+            let plan = ShutdownPlan::new().child("listener");
+            let plan = plan
+                .phase("requests", LONG)
+                .action("wait", sleep(4 * SECOND));
+            let plan = plan.phase("front", LONG).child("server").child("second");
+            let report = plan.phase("back", LONG).child(STORE).run(tree).await;
+            report.is_clean().then_some(report.tree)
+        }
         3 => tree.run_until(async {}).await.ok(),
         4 => {
             let token = CancellationToken::new();

@@ -50,7 +50,7 @@ impl Core {
             };
 
             match command {
-                Command::Start { child, generation } => self.start(child, generation),
+                Command::Start { child, generation } => self.start(cell, child, generation),
                 Command::Stop { child, .. } => self.stop(cell, child),
                 Command::Kill { child, .. } => self.kill(cell, child),
                 Command::SetOwnRestart { child, restart } => self.with(child, |entry| {
@@ -122,6 +122,7 @@ impl Core {
                 self.release_removed(cell);
                 self.stop_work(cell);
             }
+            DrainCommand::StopConnections { child, call } => self.drain_server(cell, child, call),
             DrainCommand::AwaitWork => self.await_work(cell),
             // During a shutdown or its plan, the work keeps its time even after a failure.
             DrainCommand::DropWork
@@ -158,7 +159,7 @@ impl Core {
         self.with(child, |entry| entry.mark(state_of(mark)));
     }
 
-    fn start(&mut self, child: ChildKey, generation: u64) {
+    fn start(&mut self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
         if generation == 1 {
             self.assign_key(child);
         }
@@ -187,7 +188,7 @@ impl Core {
                 });
             }
         });
-        self.confirm_start_of_spawned(child, generation);
+        self.confirm_start_of_spawned(cell, child, generation);
     }
 
     /// Exchanges what a subtree and the recycling of an actor must know before a start.

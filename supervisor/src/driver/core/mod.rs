@@ -427,7 +427,7 @@ impl Core {
             },
 
             // These two do not correspond to a single event of the machine.
-            Message::Requested(control) => return self.apply_requests(&control),
+            Message::Requested(control) => return self.apply_requests(cell, &control),
             Message::Change(change) => return self.queue_change(*change),
 
             // The machine does no I/O, so it gets a call ID and the reply channel stays here.

@@ -23,7 +23,7 @@ use super::Core;
 use super::execute::SLICE;
 use crate::driver::SupervisorCell;
 use crate::machine::{ChildKey, Event, Report};
-use crate::spawn::OneShot;
+use crate::spawn::{Connections, OneShot, Serving};
 
 /// The maximum number of slots that an empty table retains.
 const SPARE: usize = 1024;
@@ -96,7 +96,7 @@ pub(crate) struct OneShots {
     phase: Phase,
     /// The slots that a stop has yet to visit.
     to_stop: Range<usize>,
-    /// The slots whose futures have yet to be woken after a kill.
+    /// The slots whose futures have yet to be woken after a kill, or after the stop of a server.
     to_wake: Range<usize>,
     /// The slots whose futures have yet to be abandoned.
     to_abandon: Range<usize>,
@@ -383,6 +383,20 @@ impl Core {
         killed_up_to.fetch_max(self.one_shots.last_number, Ordering::Release);
         self.one_shots.to_wake = 0..self.one_shots.slots.len();
         self.one_shots.visit_slice();
+    }
+
+    /// Starts the shutdown timeout of one server's connections, and returns them.
+    pub(crate) fn stop_connections(
+        &mut self,
+        cell: &SupervisorCell,
+        server: &Serving,
+    ) -> Arc<Connections> {
+        let connections = server.stop_connections();
+        if !connections.is_empty() {
+            self.one_shots.to_wake = 0..self.one_shots.slots.len();
+            cell.inbox.wake();
+        }
+        connections
     }
 
     /// Responds to `AwaitWork` once the wait is over.

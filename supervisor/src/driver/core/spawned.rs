@@ -1,14 +1,17 @@
 //! Applies the requests of [`Spawned`](crate::Spawned) handles, and decides whether the supervisor
 //! waits for a spawned future that it stops.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
 
 use super::Core;
 use crate::driver::SupervisorCell;
 use crate::driver::control::{Control, Wait};
-use crate::machine::{ChildKey, ChildRole, Event, ExitCause, Hold, Request, Target};
+use crate::machine::{CallId, ChildKey, ChildRole, Event, ExitCause, Hold, Request, Target};
+use crate::spawn::Serving;
 
 impl Core {
     /// Executes a stop command. A spawned future or a subtree first learns why it is stopped.
@@ -50,6 +53,60 @@ impl Core {
         }
 
         self.with(key, |entry| entry.kind.stop());
+    }
+
+    /// Returns the listener and the connections of a child that is a server.
+    pub(crate) fn serving(&self, key: ChildKey) -> Option<Arc<Serving>> {
+        let control = self.machine.child(key)?.handle().kind.spawned()?;
+        control.serving.get().cloned()
+    }
+
+    /// Makes the listeners of a server, or of all servers in a subtree, close when they stop.
+    pub(crate) fn release_listeners(&self, key: ChildKey) {
+        let Some(child) = self.machine.child(key) else {
+            return;
+        };
+        if let Some(server) = self.serving(key) {
+            server.release_listener(child.handle().path());
+        } else if child.spec().role == ChildRole::Supervisor
+            && let Some(subtree) = child.handle().supervisor()
+        {
+            let subtree = subtree.core.locked();
+            for (key, _) in subtree.machine.children_in_start_order() {
+                subtree.release_listeners(key);
+            }
+        }
+    }
+
+    /// Executes `StopConnections`.
+    pub(super) fn drain_server(&mut self, cell: &SupervisorCell, key: ChildKey, call: CallId) {
+        let Some(server) = self.serving(key) else {
+            return;
+        };
+        let connections = self.stop_connections(cell, &server);
+
+        // An abort has no caller.
+        let Ok(position) = self.calls.binary_search_by_key(&call.0, |(id, _)| id.0) else {
+            return;
+        };
+
+        // The machine replies when the accept loop has exited. A task passes that reply on later.
+        let (relay, relayed) = oneshot::channel();
+        let reply = std::mem::replace(&mut self.calls[position].1, relay);
+        let supervisor_ended = cell.ended();
+        cell.system.spawn_task(&cell.runtime, async move {
+            let Ok(result) = relayed.await else { return };
+            if result.is_ok() {
+                tokio::select! {
+                    biased;
+                    () = connections.drained() => {}
+                    // The supervisor may have abandoned a hung connection.
+                    _ = supervisor_ended => {}
+                }
+            }
+            // The call takes effect even if the caller has stopped waiting.
+            let _ = reply.send(result);
+        });
     }
 
     /// Executes a command to exit for recycling. A subtree first learns why it is stopped.
@@ -97,7 +154,12 @@ impl Core {
 
     /// Counts a child of `Tree::spawn` as started as soon as its task exists. Otherwise the next
     /// spawn would wait for that task, and a shutdown in the meantime would reject it.
-    pub(super) fn confirm_start_of_spawned(&mut self, key: ChildKey, generation: u64) {
+    pub(super) fn confirm_start_of_spawned(
+        &mut self,
+        cell: &SupervisorCell,
+        key: ChildKey,
+        generation: u64,
+    ) {
         let child = self.machine.child(key);
         let control = child.and_then(|child| child.handle().kind.spawned());
         let Some(control) = control.filter(|control| control.has_handle).cloned() else {
@@ -108,13 +170,13 @@ impl Core {
             generation,
         };
         if control.key.set(key).is_ok() {
-            self.apply_requests(&control);
+            self.apply_requests(cell, &control);
         }
         self.machine.handle(started, self.now());
     }
 
     /// Applies the requests of a handle, unless its child has not started yet or is gone.
-    pub(super) fn apply_requests(&mut self, control: &Control) {
+    pub(super) fn apply_requests(&mut self, cell: &SupervisorCell, control: &Control) {
         let Some(&key) = control.key.get() else {
             return;
         };
@@ -128,6 +190,10 @@ impl Core {
             });
         }
         if requests.is_aborted {
+            // The call below does not reach a server that has already left the tree.
+            if let Some(server) = control.serving.get() {
+                self.stop_connections(cell, server);
+            }
             self.machine.hold(key, Hold::Permanent);
             let call = self.detached_call(Request::TerminateChild(Target::Key(key)));
             self.machine.handle(call, self.now());
