@@ -11,9 +11,13 @@
 //! delivery without a release expires after its deadline. That applies to all deliveries of senders
 //! up to release 0.1.6, and to those that outlast the boot of their sender.
 //!
-//! The number of deliveries is limited per sending node, across all its boots. Further deliveries
-//! are refused until some are released or expire. An inactive sender is removed when its deliveries
-//! have expired and a new sender appears.
+//! The number of deliveries is limited per boot of a sending node. Further deliveries are refused
+//! until some are released or expire. An inactive sender is removed when its deliveries have expired
+//! and a new sender appears.
+//!
+//! The receiver cannot tell whether a sender has restarted, or has rejoined and still repeats the
+//! deliveries of an earlier boot. It therefore remembers the boots with the latest attempts, up to
+//! [`BOOTS_MAX`] for each node.
 
 use std::{
     collections::{BTreeSet, hash_map::Entry},
@@ -25,8 +29,11 @@ use treewarden_base::env::HashMap;
 
 use treewarden_membership::swim::{BootUid, NodeName};
 
-/// The maximum number of remembered deliveries per sending node.
+/// The maximum number of remembered deliveries per boot of a sending node.
 pub(crate) const REMEMBERED_MAX: usize = 65_536;
+
+/// The maximum number of boots of one sending node that have remembered deliveries.
+const BOOTS_MAX: usize = 8;
 
 /// How long a delivery is remembered after its deadline. The last attempt can be in transit for as
 /// long as a link may be silent.
@@ -49,7 +56,7 @@ pub(crate) enum Attempt {
     InHands,
     /// An earlier attempt was handled: acknowledge.
     Handled,
-    /// The sender has reached its limit of remembered deliveries.
+    /// The sender's boot has reached its limit of remembered deliveries.
     Refused,
 }
 
@@ -61,6 +68,13 @@ pub(crate) struct Deliveries<W> {
 
 #[derive(Debug)]
 struct OfSender<W> {
+    /// In the order of their latest attempts.
+    boots: Vec<OfBoot<W>>,
+}
+
+#[derive(Debug)]
+struct OfBoot<W> {
+    boot: BootUid,
     deliveries: HashMap<DeliveryId, Remembered<W>>,
     /// The same deliveries by expiry time.
     expiry: BTreeSet<(Instant, DeliveryId)>,
@@ -105,15 +119,13 @@ impl<W> Deliveries<W> {
         let of_sender = self
             .of_senders
             .entry(sender.clone())
-            .or_insert_with(|| OfSender {
-                deliveries: HashMap::default(),
-                expiry: BTreeSet::new(),
-            });
+            .or_insert_with(|| OfSender { boots: Vec::new() });
         of_sender.expire(now);
+        let of_boot = of_sender.note_attempt(id.boot);
 
         // At the limit, a new delivery is refused. Forgetting an old one could let it run twice.
-        let remembered = of_sender.deliveries.len();
-        match of_sender.deliveries.entry(id) {
+        let remembered = of_boot.deliveries.len();
+        match of_boot.deliveries.entry(id) {
             Entry::Occupied(mut known) => match &mut known.get_mut().waiting {
                 None => Attempt::Handled,
                 Some(waiting) => {
@@ -129,7 +141,7 @@ impl<W> Deliveries<W> {
                     waiting: Some(waits),
                     forget_at,
                 });
-                of_sender.expiry.insert((forget_at, id));
+                of_boot.expiry.insert((forget_at, id));
                 Attempt::Fresh
             }
         }
@@ -144,10 +156,11 @@ impl<W> Deliveries<W> {
         handled: bool,
     ) -> Option<W> {
         let of_sender = self.of_senders.get_mut(sender)?;
+        let of_boot = of_sender.of_boot(id.boot)?;
         let waiting = if handled {
-            of_sender.deliveries.get_mut(&id)?.waiting.take()
+            of_boot.deliveries.get_mut(&id)?.waiting.take()
         } else {
-            of_sender.remove(id)?.waiting
+            of_boot.remove(id)?.waiting
         };
         of_sender.expire(now);
         if of_sender.is_empty() {
@@ -158,17 +171,53 @@ impl<W> Deliveries<W> {
 
     /// Forgets a delivery of which no further attempt can arrive.
     pub(crate) fn release(&mut self, sender: &NodeName, id: DeliveryId) {
-        if let Some(of_sender) = self.of_senders.get_mut(sender) {
-            of_sender.remove(id);
+        if let Some(of_sender) = self.of_senders.get_mut(sender)
+            && let Some(of_boot) = of_sender.of_boot(id.boot)
+        {
+            of_boot.remove(id);
         }
     }
 }
 
 impl<W> OfSender<W> {
     fn is_empty(&self) -> bool {
-        self.deliveries.is_empty() && self.expiry.is_empty()
+        self.boots.is_empty()
     }
 
+    fn of_boot(&mut self, boot: BootUid) -> Option<&mut OfBoot<W>> {
+        self.boots.iter_mut().find(|other| other.boot == boot)
+    }
+
+    /// Makes `boot` the one with the latest attempt, and returns its deliveries. At the limit, a new
+    /// boot replaces the one that has made no attempt for the longest time.
+    fn note_attempt(&mut self, boot: BootUid) -> &mut OfBoot<W> {
+        let of_boot = match self.boots.iter().position(|other| other.boot == boot) {
+            Some(position) => self.boots.remove(position),
+            None => OfBoot {
+                boot,
+                deliveries: HashMap::default(),
+                expiry: BTreeSet::new(),
+            },
+        };
+        if self.boots.len() == BOOTS_MAX {
+            self.boots.remove(0);
+        }
+
+        let latest = self.boots.len();
+        self.boots.push(of_boot);
+        &mut self.boots[latest]
+    }
+
+    /// Removes expired deliveries, and the boots that have none left.
+    fn expire(&mut self, now: Instant) {
+        self.boots.retain_mut(|of_boot| {
+            of_boot.expire(now);
+            !of_boot.deliveries.is_empty()
+        });
+    }
+}
+
+impl<W> OfBoot<W> {
     fn remove(&mut self, id: DeliveryId) -> Option<Remembered<W>> {
         let removed = self.deliveries.remove(&id)?;
         self.expiry.remove(&(removed.forget_at, id));
@@ -307,5 +356,53 @@ mod tests {
             Attempt::Fresh,
             "others have theirs"
         );
+    }
+
+    /// Handles a delivery of this boot of "a" that has a distant deadline, and is never released.
+    fn handle(deliveries: &mut Deliveries<()>, now: Instant, boot: u64, number: u64) -> Attempt {
+        let boot = BootUid(boot);
+        let id = DeliveryId { boot, number };
+        let deadline = now + Duration::from_secs(86_400);
+        let attempt = deliveries.arrive(now, &sender("a"), id, deadline, ());
+        deliveries.settle(now, &sender("a"), id, true);
+        attempt
+    }
+
+    #[test]
+    fn earlier_boot_does_not_use_up_the_limit_of_a_later_one() {
+        let mut deliveries = Deliveries::default();
+        let now = Instant::now();
+        for number in 0..REMEMBERED_MAX as u64 {
+            handle(&mut deliveries, now, 1, number);
+        }
+        assert_eq!(handle(&mut deliveries, now, 2, 0), Attempt::Fresh);
+        assert_eq!(handle(&mut deliveries, now, 1, 0), Attempt::Handled);
+    }
+
+    #[test]
+    fn only_the_boots_with_the_latest_attempts_are_remembered() {
+        let mut deliveries = Deliveries::default();
+        let now = Instant::now();
+        handle(&mut deliveries, now, 0, 0);
+        for boot in 1..=128 {
+            assert_eq!(handle(&mut deliveries, now, boot, 0), Attempt::Fresh);
+            // The first boot still repeats its delivery.
+            assert_eq!(handle(&mut deliveries, now, 0, 0), Attempt::Handled);
+        }
+        assert_eq!(handle(&mut deliveries, now, 122, 0), Attempt::Handled);
+        assert_eq!(handle(&mut deliveries, now, 121, 0), Attempt::Fresh);
+    }
+
+    #[test]
+    fn boots_without_deliveries_do_not_displace_another() {
+        let mut deliveries = Deliveries::default();
+        let now = Instant::now();
+        handle(&mut deliveries, now, 0, 0);
+        for boot in 1..=128 {
+            handle(&mut deliveries, now, boot, 0);
+            let boot = BootUid(boot);
+            deliveries.release(&sender("a"), DeliveryId { boot, number: 0 });
+        }
+        assert_eq!(handle(&mut deliveries, now, 0, 0), Attempt::Handled);
     }
 }

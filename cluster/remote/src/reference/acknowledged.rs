@@ -47,6 +47,9 @@ const TIMEOUT_DEFAULT: Duration = Duration::from_secs(30);
 /// rejoins under a new boot in the meantime. Another boot of the receiver does not know the
 /// message, but a reference never outlives the boot of its node.
 ///
+/// The receiver remembers the messages of 8 boots of each sending node. It forgets a message early
+/// only if 8 other boots of its sender have delivered messages since its last attempt.
+///
 /// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline), the delivery is retried
 /// for 30 seconds. The message must not contain a [`Reply`](treewarden_runtime::Reply).
 ///

@@ -235,7 +235,7 @@ async fn failed_delivery_reports_whether_a_retry_is_safe() {
     );
 }
 
-/// The receiver remembers at most 65,536 deliveries of one node.
+/// The receiver remembers at most 65,536 deliveries of one boot of a node.
 #[tokio::test]
 async fn acknowledged_deliveries_do_not_fill_the_receiver() {
     const MESSAGES: u64 = 66_000;
