@@ -1,9 +1,9 @@
 //! A name that passes to another actor while a channel to it is open.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::Semaphore;
+use tokio::{sync::Semaphore, time::sleep};
 use treewarden_remote::{LinkCount, OpenRefusal, RemoteAskError, RemoteMessage, Window};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Mailbox, SpawnOptions};
 
@@ -143,4 +143,28 @@ async fn waiting_delivery_is_acknowledged_by_the_successor() {
     let (delivered, ()) = tokio::join!(soon(r.deliver(Msg::Note(2))), replace);
     assert_eq!(delivered, Ok(()));
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![2]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn late_refusal_does_not_discard_a_large_tell_to_the_successor() {
+    const BYTES: u64 = 1 << 20;
+    let (a, b) = Network::new().pair();
+    let first = b.expose("r", Recorder::default());
+    let r = a.remote(&b, "r");
+    soon(r.tell(Msg::Stop)).await.unwrap();
+    soon(first.closed()).await;
+    settle().await;
+
+    // The successor is exposed while the refusal of this note is on its way back.
+    soon(r.tell(Msg::Note(0))).await.unwrap();
+    sleep(Duration::from_millis(15)).await;
+    assert_eq!(b.count(LinkCount::MessagesRefused), 1);
+    assert_eq!(a.count(LinkCount::MessagesNacked), 0);
+    b.expose("r", Recorder::default());
+
+    let large = Msg::Text("x".repeat(BYTES as usize));
+    soon(r.tell(large)).await.unwrap();
+    soon(r.tell(Msg::Note(1))).await.unwrap();
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![BYTES, 1]));
+    assert_eq!(a.count(LinkCount::MessagesNacked), 1);
 }

@@ -713,18 +713,20 @@ impl State {
             return Refused { sent, unfinished };
         }
 
-        // The later messages of an open channel go to the next actor of the name. A new channel
-        // would overtake those that wait for its mailbox, so it needs the confirmation first.
+        // The later messages of an open channel go to the next actor of the name, so a fragmented
+        // one is completed. A new channel would overtake those that wait for the mailbox, so it
+        // needs the confirmation first.
         let may_have_backlog = refusal == RefusedAt::Message && channel.key.is_of_application();
-        let unfinished = self.queue.cancel_large(number).then(|| sent - 1);
         if may_have_backlog {
-            self.idle.retain(|&idle| idle != slot);
-            self.close(slot);
-        } else {
-            self.slot_of_number.remove(&number);
-            self.queue.push(&Frame::Close { channel: number });
-            self.reset_channel(slot, config, aftermath);
+            self.close_after_queued(slot);
+            let unfinished = None;
+            return Refused { sent, unfinished };
         }
+
+        let unfinished = self.queue.cancel_large(number).then(|| sent - 1);
+        self.slot_of_number.remove(&number);
+        self.queue.push(&Frame::Close { channel: number });
+        self.reset_channel(slot, config, aftermath);
         Refused { sent, unfinished }
     }
 
