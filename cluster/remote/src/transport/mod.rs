@@ -7,6 +7,7 @@
 //! A transport has no timeouts of its own; its caller applies them.
 
 mod credentials;
+mod delay_line;
 // Public only so that the `treewarden` command can read a certificate's expiry time.
 #[doc(hidden)]
 pub mod ends;
