@@ -116,6 +116,8 @@ struct World {
     is_calm: bool,
     /// Whether time passes slowly, so that many calls and exits fall into one backoff.
     is_busy: bool,
+    /// Whether every child is recycled, as in a pool. Several are then due together.
+    recycles_all: bool,
     is_ready: bool,
     is_ending: bool,
     was_killed: bool,
@@ -154,6 +156,7 @@ impl World {
         let mut world = World {
             machine: Machine::new(flags.clone(), seed),
             is_busy: random.one_in(2),
+            recycles_all: random.one_in(6),
             random,
             flags,
             now: Duration::from_secs(1),
@@ -217,7 +220,12 @@ impl World {
             uses: vec![format!("child{}", random.up_to(number + 1)).into()],
             ..Extras::default()
         });
-        let extras = pick(random, &[needs, alone, recycled, intake, user]);
+        let extras = if self.recycles_all {
+            Some(recycled)
+        } else {
+            let extras = pick(random, &[needs, alone, recycled, intake, user]);
+            random.one_in(2).then_some(extras)
+        };
 
         // Only a few specifications are invalid.
         let may_be_significant =
@@ -243,7 +251,7 @@ impl World {
                     Some(Arc::new(Backoff::constant(ms(40)).max_consecutive(3))),
                 ],
             ),
-            extras: random.one_in(2).then_some(extras),
+            extras,
             ..ChildSpec::worker(format!("child{number}"))
         }
     }

@@ -85,7 +85,7 @@ impl Failure {
     }
 
     /// Creates a failure that a retry would meet again, such as unreadable data. A child whose
-    /// restart fails with it stays stopped until it is restarted explicitly.
+    /// restart fails with it stays stopped until it is restarted explicitly, or its supervisor is.
     #[track_caller]
     pub fn permanent(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self::new(error.into(), None, true)

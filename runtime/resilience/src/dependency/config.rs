@@ -120,8 +120,8 @@ impl DependencyConfig {
         }
 
         let has_queues = self.bulkhead.is_some() || self.rate.is_some();
-        let attempt_time =
-            self.answer_time_max + if has_queues { wait_max } else { Duration::ZERO };
+        let queue_time = if has_queues { wait_max } else { Duration::ZERO };
+        let attempt_time = self.answer_time_max + queue_time;
         let retry = match self.retry {
             Some(retry) => retry,
             None => RetryConfig::default().budget(Arc::new(BudgetConfig::default().build()?)),
