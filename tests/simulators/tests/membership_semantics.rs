@@ -52,6 +52,20 @@ fn a_member_that_no_datagram_reaches_is_not_accused_and_stays_informed() {
 }
 
 #[test]
+fn member_that_no_datagram_reaches_is_in_touch() {
+    let mut world = formed(9, 1);
+    world.commit(Fault::BlockDatagrams(3));
+    run_for(&mut world, SECOND * 10);
+
+    let mut check = || {
+        run_for(&mut world, MS * 50);
+        world.ask(3, |machine, now| machine.is_in_touch(now, MS * 300))
+    };
+    check();
+    assert!((0..100).all(|_| check() == Some(true)));
+}
+
+#[test]
 fn stream_fallback_tells_blocked_datagrams_from_a_crash() {
     for (fallback, accusations) in [(true, false), (false, true)] {
         let mut config = Config::local();

@@ -67,6 +67,8 @@ pub(super) struct Member {
     pub(super) agreed_at: Option<Moment>,
     /// When the most recent ping that this boot has answered was sent.
     pub(super) answered_at: Option<Moment>,
+    /// Whether this boot has answered its latest probe over a stream, but not by datagram.
+    pub(super) answers_by_stream_alone: bool,
     /// Whether the host reported that the process is gone. Set only while the member is
     /// unreachable.
     pub(super) refused: bool,
@@ -280,6 +282,7 @@ impl Table {
             suspicion: None,
             agreed_at: None,
             answered_at: None,
+            answers_by_stream_alone: false,
             refused: false,
             returns: 0,
             since: now.into(),
@@ -323,6 +326,7 @@ impl Table {
             member.suspicion = None;
             member.agreed_at = None;
             member.answered_at = None;
+            member.answers_by_stream_alone = false;
             member.refused = false;
             member.since = now.into();
             member.known_since = now.into();

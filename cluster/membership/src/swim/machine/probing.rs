@@ -313,6 +313,8 @@ impl Machine {
             return;
         };
 
+        self.note_transport(&probe.target, probe.streamed_ack);
+
         // A member that responds over TCP is alive, although its datagrams are lost.
         if probe.streamed_ack {
             self.stats.stream_answers += 1;
@@ -422,8 +424,18 @@ impl Machine {
         }
     }
 
+    /// Records whether a member has answered its probe over a stream alone.
+    fn note_transport(&mut self, target: &NodeId, by_stream_alone: bool) {
+        let slot = self.table.find_boot(target);
+        if let Some(member) = slot.and_then(|slot| self.table.get_mut(slot)) {
+            member.answers_by_stream_alone = by_stream_alone;
+        }
+    }
+
     fn answer_probe(&mut self) {
-        self.probes.current = None;
+        if let Some(probe) = self.probes.current.take() {
+            self.note_transport(&probe.target, false);
+        }
         self.health.note(Sign::ProbeAnswered);
         self.timers.set(Timer::Probe, self.probes.period_ends_at);
     }

@@ -269,13 +269,20 @@ impl Machine {
         self.timers.set(Timer::Policy, self.now);
     }
 
+    /// Pings a member outside of a probe, also over a stream if datagrams do not reach it.
     pub(super) fn ping(&mut self, slot: RowIndex) {
-        let Some(addr) = self.table.get(slot).map(|member| member.record.addr) else {
+        let Some(member) = self.table.get(slot) else {
             return;
         };
+        let addr = member.record.addr;
+        let needs_stream = member.answers_by_stream_alone;
+
         let seq = self.next_seq();
         self.questions.note(seq, self.now);
         self.send(addr, Some(slot), &Body::Ping { seq }, Extras::default());
+        if needs_stream {
+            self.call(slot, seq, self.config.probe_timeout);
+        }
     }
 
     /// Records a member's response to a ping from this member.

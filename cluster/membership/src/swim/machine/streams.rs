@@ -70,7 +70,7 @@ impl Machine {
         Ok(conversation.map_or_else(Vec::new, |conversation| conversation.said))
     }
 
-    /// Repeats the ping of the probe in progress over a stream.
+    /// Repeats a ping over a stream.
     pub(super) fn call(&mut self, slot: RowIndex, seq: u64, within: Duration) {
         let Some(record) = self.table.get(slot).map(|member| member.record.clone()) else {
             return;
