@@ -316,15 +316,19 @@ fn restart_on_the_losing_side_forms_no_second_cluster() {
 }
 
 #[test]
-fn restarted_process_completes_a_majority_for_a_rejoin() {
+fn downed_members_rejoin_only_after_a_second_restart() {
     let mut cluster = Cluster::of(5);
     cluster.stopped = vec![0, 1, 2];
     cluster.run(120 * SECOND);
+
+    // The members 1 and 2 could be running behind a partition, as a majority of three.
+    cluster.restart(0);
+    cluster.run(60 * SECOND);
     assert_eq!(cluster.machines[3].state(), DOWN_BY_POLICY);
 
-    cluster.restart(2);
+    cluster.restart(4);
     cluster.run(60 * SECOND);
-    for index in 2..5 {
+    for index in [0, 3, 4] {
         assert_eq!(cluster.machines[index].live_count(), 3);
         assert!(cluster.is_in_touch(index));
     }

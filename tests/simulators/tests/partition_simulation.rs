@@ -4,13 +4,24 @@
 //! `TREEWARDEN_SEED=N` runs one history. `TREEWARDEN_SEEDS=N` sets the number of histories (default
 //! 10).
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use treewarden_cluster::partition::{KeepOldest, PartitionPolicy, StaticQuorum};
-use treewarden_test_simulators::sim::{Scenario, keep_majority};
+use treewarden_cluster::membership::{Machine, Rng, State};
+use treewarden_cluster::partition::{
+    DownAfter, DownAll, KeepOldest, PartitionPolicy, StaticQuorum,
+};
+use treewarden_test_simulators::sim::formed::{Policy, formed_under, run_for, run_until_true};
+use treewarden_test_simulators::sim::{Fault, Scenario, World, keep_majority};
 use treewarden_test_support::soak;
 
-type Policy = fn(Duration, usize) -> Box<dyn PartitionPolicy>;
+const SECOND: Duration = Duration::from_secs(1);
+/// The time in which all sides of a partition decide, and downed nodes rejoin if they can.
+const SETTLING: Duration = Duration::from_secs(20);
+
+fn static_quorum(stable_after: Duration, nodes: usize) -> Box<dyn PartitionPolicy> {
+    Box::new(StaticQuorum::new(nodes / 2 + 1, stable_after))
+}
 
 /// Returns the number of histories, and the first split brain of each history that has one.
 fn two_majorities(policy: Policy) -> (u64, Vec<String>) {
@@ -34,9 +45,7 @@ fn two_majorities(policy: Policy) -> (u64, Vec<String>) {
 
 #[test]
 fn static_quorum_never_has_a_split_brain() {
-    let (_, found) = two_majorities(|stable_after, nodes| {
-        Box::new(StaticQuorum::new(nodes / 2 + 1, stable_after))
-    });
+    let (_, found) = two_majorities(static_quorum);
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
@@ -53,4 +62,149 @@ fn keep_oldest_rarely_has_a_split_brain() {
     let (count, found) = two_majorities(|stable_after, _| Box::new(KeepOldest::new(stable_after)));
     println!("{} of {count} histories\n{}", found.len(), found.join("\n"));
     assert!(found.len() as u64 * 50 <= count, "{}", found.join("\n"));
+}
+
+/// Replaces the current partition with one in which each node is on the side `sides[node]`. Returns
+/// the sides that have a node in touch once the cluster has settled.
+fn shift(world: &mut World, sides: &[usize]) -> BTreeSet<usize> {
+    let nodes = 0..sides.len();
+    let links = nodes
+        .clone()
+        .flat_map(|from| nodes.clone().map(move |to| (from, to)));
+    let cut = links.filter(|(from, to)| sides[*from] != sides[*to]);
+    world.commit(Fault::Heal);
+    world.commit(Fault::Cut(cut.collect()));
+    run_for(world, SETTLING);
+
+    // The first check sends the pings whose responses the second one counts.
+    let check = |machine: &mut Machine, now| machine.is_in_touch(now, SECOND);
+    for node in nodes.clone() {
+        world.ask(node, check);
+    }
+    run_for(world, SECOND / 4);
+    let in_touch = nodes.filter(|node| world.ask(*node, check) == Some(true));
+    in_touch.map(|node| sides[node]).collect()
+}
+
+fn heal(world: &mut World) {
+    world.commit(Fault::Heal);
+    run_until_true(world, SECOND * 60);
+}
+
+#[test]
+fn at_most_one_side_is_in_touch_while_partitions_shift() {
+    for seed in treewarden_test_support::seeds::seeds(soak(10, 100)) {
+        let mut rng = Rng::new(seed);
+        let nodes = 3 + rng.below(7);
+        let policy: Policy = [keep_majority, static_quorum][rng.below(2)];
+        let mut world = formed_under(policy, nodes, seed);
+
+        let mut sides = vec![0; nodes];
+        for _ in 0..5 {
+            for side in &mut sides {
+                if rng.chance(0.4) {
+                    *side = [0, 1, 1, 2][rng.below(4)];
+                }
+            }
+            let in_touch = shift(&mut world, &sides);
+            assert!(
+                in_touch.len() <= 1,
+                "{}\nseed {seed}: {sides:?}",
+                world.trace
+            );
+        }
+        heal(&mut world);
+    }
+}
+
+#[test]
+fn member_that_moves_to_the_losing_side_does_not_revive_it() {
+    let directly = [[0, 0, 0, 1, 1], [0, 0, 1, 1, 1]];
+    let after_going_down = [[0, 0, 0, 1, 1], [0, 0, 2, 1, 1], [0, 0, 1, 1, 1]];
+    for policy in [keep_majority, static_quorum] {
+        for history in [&directly[..], &after_going_down] {
+            let mut world = formed_under(policy, 5, 1);
+            for sides in history {
+                assert_eq!(shift(&mut world, sides), [0].into(), "{history:?}");
+            }
+            heal(&mut world);
+        }
+    }
+}
+
+#[test]
+fn member_that_restarts_on_the_losing_side_does_not_revive_it() {
+    let mut world = formed_under(keep_majority, 5, 1);
+    shift(&mut world, &[0, 0, 0, 1, 1]);
+    world.commit(Fault::Crash(2));
+    world.commit(Fault::Start(2));
+    shift(&mut world, &[0, 0, 1, 1, 1]);
+    for node in [3, 4] {
+        assert_ne!(world.processes[node].alive().unwrap().state(), State::Alive);
+    }
+    heal(&mut world);
+}
+
+#[test]
+fn restart_of_one_of_two_members_revives_the_other() {
+    let mut world = formed_under(keep_majority, 2, 1);
+    world.commit(Fault::Crash(0));
+    assert_eq!(shift(&mut world, &[0, 0]), [].into());
+    world.commit(Fault::Start(0));
+    heal(&mut world);
+}
+
+#[test]
+fn sides_that_have_declared_each_other_down_merge_again() {
+    let down_after: Policy = |stable_after, _| Box::new(DownAfter::new(stable_after));
+    for seed in 0..soak(4, 20) {
+        for sides in [&[0, 1][..], &[0, 1, 2], &[0, 0, 1, 1, 1]] {
+            let mut world = formed_under(down_after, sides.len(), seed);
+            assert!(shift(&mut world, sides).len() > 1);
+            heal(&mut world);
+        }
+    }
+}
+
+/// The five members that move are enough for each other's `is_in_touch`.
+#[test]
+fn group_that_moves_to_the_losing_side_does_not_revive_it() {
+    let mut world = formed_under(keep_majority, 21, 1);
+    for first_lost in [11, 6] {
+        let sides: Vec<_> = (0..21)
+            .map(|node| usize::from(node >= first_lost))
+            .collect();
+        assert_eq!(shift(&mut world, &sides), [0].into());
+    }
+    heal(&mut world);
+}
+
+#[test]
+fn members_that_go_down_in_turn_keep_each_other_in_their_view() {
+    for seed in 0..soak(4, 20) {
+        let mut world = formed_under(keep_majority, 9, seed);
+        assert_eq!(shift(&mut world, &[0, 0, 0, 0, 0, 1, 1, 1, 1]), [0].into());
+
+        let down_all: Policy = |stable_after, _| Box::new(DownAll::new(stable_after));
+        let mut world = formed_under(down_all, 5, seed);
+        world.commit(Fault::Crash(4));
+        run_until_true(&mut world, SECOND * 60);
+    }
+}
+
+#[test]
+fn restart_of_two_nodes_revives_those_outside_the_latest_view() {
+    let mut world = formed_under(keep_majority, 5, 1);
+    shift(&mut world, &[0, 0, 0, 1, 1]);
+    world.commit(Fault::Crash(0));
+    world.commit(Fault::Crash(2));
+    assert_eq!(shift(&mut world, &[0; 5]), [].into());
+    let survivor = world.processes[1].alive().unwrap();
+    assert_ne!(survivor.state(), State::Alive);
+
+    for node in [1, 3] {
+        world.commit(Fault::Crash(node));
+        world.commit(Fault::Start(node));
+    }
+    heal(&mut world);
 }

@@ -34,15 +34,18 @@ pub(super) enum Timer {
     Contact,
     /// Next evaluation of the partition policy.
     Policy,
+    /// Next pings that confirm the majority for a member that wants to rejoin.
+    Majority,
     /// End of leaving.
     Leave,
 }
 
-const TIMERS: [Timer; 5] = [
+const TIMERS: [Timer; 6] = [
     Timer::Probe,
     Timer::Gossip,
     Timer::Contact,
     Timer::Policy,
+    Timer::Majority,
     Timer::Leave,
 ];
 
@@ -62,6 +65,11 @@ pub(super) struct Timers {
 impl Timers {
     pub(super) fn set(&mut self, timer: Timer, at: Duration) {
         self.single[timer as usize] = Some(at);
+    }
+
+    /// Sets a timer, unless it is already due earlier.
+    pub(super) fn set_at_latest(&mut self, timer: Timer, at: Duration) {
+        self.set(timer, self.get(timer).map_or(at, |due| due.min(at)));
     }
 
     pub(super) fn clear(&mut self, timer: Timer) {

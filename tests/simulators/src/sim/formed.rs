@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use treewarden_cluster::membership::{Config, Event, MemberInfo, State};
+use treewarden_cluster::partition::PartitionPolicy;
 
 use super::process::Process;
 use super::trace::Entry;
@@ -12,6 +13,9 @@ use super::{Fault, Latency, Network, World, WorldConfig, keep_majority};
 const MS: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);
 
+/// Creates a partition policy from `stable_after` and the number of nodes.
+pub type Policy = fn(Duration, usize) -> Box<dyn PartitionPolicy>;
+
 /// Returns a cluster with the `Config::local` settings, in which all nodes know each other.
 pub fn formed(nodes: usize, seed: u64) -> World {
     formed_with(Config::local(), nodes, seed)
@@ -19,19 +23,31 @@ pub fn formed(nodes: usize, seed: u64) -> World {
 
 /// Like `formed`, with other settings.
 pub fn formed_with(membership: Config, nodes: usize, seed: u64) -> World {
-    form(membership, SECOND, nodes, seed)
+    form(membership, SECOND, keep_majority, nodes, seed)
 }
 
 /// Like [`formed`], but the partition policy waits a day before it downs a member.
 pub fn formed_without_downing(nodes: usize, seed: u64) -> World {
-    form(Config::local(), SECOND * 24 * 3600, nodes, seed)
+    let day = SECOND * 24 * 3600;
+    form(Config::local(), day, keep_majority, nodes, seed)
 }
 
-fn form(membership: Config, stable_after: Duration, nodes: usize, seed: u64) -> World {
+/// Like [`formed`], with another partition policy.
+pub fn formed_under(policy: Policy, nodes: usize, seed: u64) -> World {
+    form(Config::local(), SECOND, policy, nodes, seed)
+}
+
+fn form(
+    membership: Config,
+    stable_after: Duration,
+    policy: Policy,
+    nodes: usize,
+    seed: u64,
+) -> World {
     let config = WorldConfig {
         membership,
         stable_after,
-        policy: keep_majority,
+        policy,
         nodes,
         seeds: 2,
         check_every: if nodes > 20 { 50 } else { 1 },

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use treewarden_cluster::membership::wire::{VERSION_MAX, VERSION_MIN};
-use treewarden_cluster::membership::{Config, NodeId, Rng};
+use treewarden_cluster::membership::{Config, NodeId, Rng, State};
 use treewarden_cluster::partition::PartitionPolicy;
 
 use super::fault::Fault;
@@ -21,6 +21,8 @@ const FORMING: Duration = Duration::from_secs(2);
 const SUFFERING: Duration = Duration::from_secs(12);
 /// Longest time from the heal until all views are true.
 const CONVERGING_MAX: Duration = Duration::from_secs(60);
+/// The time from the heal until an operator revives a cluster that cannot revive itself.
+const OPERATOR_AFTER: Duration = Duration::from_secs(30);
 /// The time at which all faults are cleared.
 const HEALED_AT: Duration = Duration::from_secs(1 + 2 + 12 + 7);
 /// How long the views must stay correct after they converge.
@@ -200,6 +202,9 @@ impl Scenario {
                     &format!("{CONVERGING_MAX:?} after the heal:\n  {found}"),
                 ));
             }
+            if end - healed_at == OPERATOR_AFTER {
+                self.restart_if_no_cluster_is_left(&mut world);
+            }
             end += MS * 100;
             world
                 .run_until(end)
@@ -274,6 +279,26 @@ impl Scenario {
                 (false, false) => world.commit(Fault::Start(node)),
                 _ => {}
             }
+        }
+    }
+
+    /// Restarts the nodes that are down, as an operator would.
+    ///
+    /// Downed nodes cannot tell a lost member from one that continues behind a partition, so they
+    /// may correctly stay down. If no node is lost, or a cluster runs, they must need no help.
+    fn restart_if_no_cluster_is_left(&self, world: &mut World) {
+        let is_up = |world: &World, node: &usize| {
+            let machine = world.processes[*node].alive();
+            machine.is_some_and(|machine| machine.state() == State::Alive)
+        };
+        let remaining = (0..self.nodes).filter(|node| !self.gone.contains(node));
+        let (up, down): (Vec<_>, Vec<_>) = remaining.partition(|node| is_up(world, node));
+        if self.gone.is_empty() || up.len() > 1 {
+            return;
+        }
+        for node in down {
+            world.commit(Fault::Crash(node));
+            world.commit(Fault::Start(node));
         }
     }
 

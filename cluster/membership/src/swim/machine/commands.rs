@@ -339,11 +339,10 @@ impl Machine {
         if boot <= self.boot_seen() {
             return Err(CommandError::BootNotGreater);
         }
-        let electorate = downed.electorate;
         let through = downed.reached_through();
-        let sponsor = downed.sponsor.clone();
+        let sponsor = downed.sponsor.clone().map(|id| (id.name, id.boot));
         self.lives.begin(self.now);
-        self.begin_boot(boot, electorate, through);
+        self.begin_boot(boot, through);
         self.former_view.boots.extend(sponsor);
         Ok(())
     }

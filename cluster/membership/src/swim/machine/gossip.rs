@@ -25,6 +25,8 @@ pub(super) struct Extras {
     pub(super) introduce: bool,
     /// Whether this member's record is included.
     pub(super) own_record: bool,
+    /// Whether the receiver is down, and must not rejoin because of this packet.
+    pub(super) denies_rejoin: bool,
     /// The versions that the receiver reads. Overrides those from its row or its packet.
     pub(super) versions: Option<Versions>,
 }
@@ -77,9 +79,9 @@ impl Machine {
             return None;
         }
 
-        let knows_too_few = self.table.len() == 0 || self.live_count() * 2 <= self.former_view.size;
         Some(Standing {
-            is_provisional: knows_too_few && !self.policy.is_advisory(),
+            is_provisional: self.knows_too_few() && !self.policy.is_advisory(),
+            has_former_view: self.former_view.size > 0,
             roster: (self.unreachable_count() > 0).then(|| self.roster()),
         })
     }
@@ -114,8 +116,10 @@ impl Machine {
             Some(theirs) => self.config.versions().to_speak_with(theirs),
             None => self.version_for(to, receiver),
         };
+        let mut header = self.header(version, extras.introduce);
+        header.quorate &= !extras.denies_rejoin;
         let mut packet = PacketWriter::with_standing(
-            &self.header(version, extras.introduce),
+            &header,
             body,
             self.standing(body),
             self.config.packet_bytes_max,

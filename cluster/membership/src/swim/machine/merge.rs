@@ -308,11 +308,7 @@ impl Machine {
             return;
         }
         let soon = self.now + self.config.gossip_interval;
-        let due = self
-            .timers
-            .get(Timer::Policy)
-            .map_or(soon, |due| due.min(soon));
-        self.timers.set(Timer::Policy, due);
+        self.timers.set_at_latest(Timer::Policy, soon);
     }
 
     fn unreachable_changed(&mut self) {
@@ -486,12 +482,11 @@ impl Machine {
         if !matches!(self.life, Life::Up) {
             return;
         }
-        let electorate = self.live_count() + self.unreachable_count();
         let steady_for = self.lives.end(self.now, self.config.probe_interval);
         self.life = Life::Downed(Downed::new(
             reason,
             decider.clone(),
-            electorate,
+            self.last_view(),
             self.id.boot,
             steady_for,
         ));

@@ -268,6 +268,7 @@ impl Machine {
                 Due::Timer(Timer::Gossip) => self.gossip(),
                 Due::Timer(Timer::Contact) => self.contact(),
                 Due::Timer(Timer::Policy) => self.ask_policy(),
+                Due::Timer(Timer::Majority) => self.ping_for_majority(),
                 Due::Timer(Timer::Leave) => self.complete_leave(),
                 Due::Suspicion(slot) => self.end_suspicion(slot),
             }

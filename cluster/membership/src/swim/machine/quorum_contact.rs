@@ -6,13 +6,13 @@
 //! check: have enough other members responded recently? A response is dated from when its ping was
 //! sent, so neither a one-way link nor a packet that waited in a buffer counts as contact.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use super::gossip::Extras;
 use super::{Life, Machine};
 use crate::swim::claim::{Claim, State};
-use crate::swim::identity::NodeId;
+use crate::swim::identity::{BootUid, NodeId, NodeName};
 use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
@@ -56,7 +56,13 @@ pub(super) struct FormerView {
     /// The number of its members, or 0 once it no longer applies.
     pub(super) size: usize,
     /// The boots of the other members, and of the quorate member that allowed the rejoin.
-    pub(super) boots: BTreeSet<NodeId>,
+    pub(super) boots: BTreeMap<NodeName, BootUid>,
+}
+
+impl FormerView {
+    pub(super) fn has(&self, name: &NodeName) -> bool {
+        self.boots.contains_key(name)
+    }
 }
 
 /// A pause of this process.
@@ -70,18 +76,24 @@ pub(super) struct Pause {
 impl Machine {
     /// Returns the running time `span` ago. Running time excludes pauses, so the result is moved to
     /// the end of a pause that was longer than `within`.
-    fn start_of(&self, span: Duration, within: Duration) -> Duration {
+    pub(super) fn start_of(&self, span: Duration, within: Duration) -> Duration {
         let pause = self.last_pause.filter(|pause| pause.length > within);
         let resumed = pause.map_or(Duration::ZERO, |pause| pause.at + Duration::from_nanos(1));
         self.now.saturating_sub(span).max(resumed)
+    }
+
+    /// Returns whether the view is provisional, because it may be only a small part of the cluster.
+    pub(super) fn knows_too_few(&self) -> bool {
+        self.table.len() == 0 || self.live_count() * 2 <= self.former_view.size
     }
 
     /// Discards the former view once the current one can be trusted. `agreeing` is a member that has
     /// just reported the same view. If its boot has outlasted the rejoin, that view is complete.
     pub(super) fn review_former_view(&mut self, agreeing: Option<RowIndex>) {
         let agreeing = agreeing.and_then(|slot| self.table.get(slot));
-        let is_complete =
-            agreeing.is_some_and(|member| self.former_view.boots.contains(&member.id));
+        let is_complete = agreeing.is_some_and(|member| {
+            self.former_view.boots.get(&member.id.name) == Some(&member.id.boot)
+        });
         if is_complete || self.live_count() * 2 > self.former_view.size {
             self.former_view = FormerView::default();
         }

@@ -89,8 +89,10 @@ impl Machine {
         // Any sender gets an ack, but only a recognized member can make this one work for it.
         match &packet.body {
             Body::Ping { seq } => {
+                let is_downed = packet.header.phase == Phase::Downed;
                 let extras = Extras {
                     own_record: packet.header.introduce,
+                    denies_rejoin: is_downed && !self.supports_rejoin(&packet.header.from.name),
                     ..Extras::default()
                 };
                 self.send(from, sender, &Body::Ack { seq: *seq }, extras);

@@ -1,10 +1,19 @@
 //! Rejoining after this member was declared down.
 //!
 //! The member sends and answers pings. It may rejoin when it is in contact with a quorate part of
-//! the cluster. That is either a live member that sees more reachable than unreachable members, or
-//! enough downed members to form a majority of its last view. A live member whose view is
-//! provisional, such as a process that has just started alone, counts like a downed one. It would
-//! otherwise revive the losing side of a partition.
+//! the cluster. Only acks count, because each one states whether its sender supports the rejoin of
+//! this particular member. There are two kinds of support:
+//!
+//! - A live member *sponsors* the rejoin if a majority of its view has just responded to it. Its
+//!   table alone proves nothing, because it may have been cut off without having detected that yet.
+//! - Downed members *vote*, and a majority of the last view revives the cluster. As in dynamic
+//!   voting, a vote counts only if both members have each other in their last views. A side that
+//!   continued with a majority of the old view has removed the losing side from its own. The losing
+//!   side therefore stays a minority, even if members of the other side move to it.
+//!
+//! A member that has rejoined, and whose view is still provisional, votes with its former view. A
+//! process that has restarted alone does not vote, because it has forgotten whether it was on a
+//! side that continued.
 //!
 //! A single response is not enough. A member that hangs for half a minute and responds for a second
 //! would cause cluster-wide gossip each time, and do no useful work. Contact must therefore last
@@ -19,12 +28,14 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use super::gossip::Extras;
+use super::quorum_contact::FormerView;
 use super::{Life, Machine};
 use crate::swim::claim::{Claim, DownReason, Update};
 use crate::swim::event::Event;
 use crate::swim::identity::{BootUid, NodeId, NodeName};
+use crate::swim::table::{Group, Member, RowIndex};
 use crate::swim::timers::Timer;
-use crate::swim::wire::{Body, Phase, Received};
+use crate::swim::wire::{Body, Header, Phase, Received, Standing};
 
 /// The number of addresses that a downed member tries at once while it gets responses.
 const BURST_DOWNED: usize = 8;
@@ -43,6 +54,10 @@ const STEADY_INTERVALS: u32 = 2;
 const SHORT_LIFE_INTERVALS: u32 = 60;
 /// The maximum number of doublings.
 const SHORT_LIVES_MAX: u32 = 5;
+/// Responses from this many members suffice for a sponsor in a cluster of any size.
+const SPONSOR_ENOUGH: usize = 32;
+/// The number of members that a sponsor pings at once.
+const SPONSOR_ASKS_AT_ONCE: usize = 48;
 
 /// The history of this process's rejoins, for flap damping.
 #[derive(Debug, Default)]
@@ -81,15 +96,17 @@ pub(super) struct Downed {
     pub(super) reason: DownReason,
     /// The member that declared it down.
     pub(super) decider: NodeName,
-    /// The number of members in its last view.
-    pub(super) electorate: usize,
+    /// The members whose votes count.
+    last_view: FormerView,
     /// The greatest known boot with this member's name.
     pub(super) boot_seen: BootUid,
     /// When it last learned that a process with its name and a greater boot is running.
     pub(super) other_lived_at: Option<Duration>,
     /// The latest member that has reported a quorate view that is not provisional.
     pub(super) sponsor: Option<NodeId>,
-    /// Other downed or provisional members that answered, and when.
+    /// A live member that has denied the rejoin. It may be about to confirm its majority.
+    ask_again: Option<SocketAddr>,
+    /// The members that have voted for the rejoin, and when.
     heard: BTreeMap<NodeName, Duration>,
     /// How long contact must last before it may rejoin.
     steady_for: Duration,
@@ -104,17 +121,18 @@ impl Downed {
     pub(super) fn new(
         reason: DownReason,
         decider: NodeName,
-        electorate: usize,
+        last_view: FormerView,
         boot: BootUid,
         steady_for: Duration,
     ) -> Self {
         Self {
             reason,
             decider,
-            electorate,
+            last_view,
             boot_seen: boot,
             other_lived_at: None,
             sponsor: None,
+            ask_again: None,
             heard: BTreeMap::new(),
             steady_for,
             touch: None,
@@ -142,8 +160,13 @@ impl Machine {
         };
         let was_heard = std::mem::take(&mut downed.was_heard);
         let found = downed.in_touch(self.now, self.config.contact_interval);
-        if let Some(touch) = found {
-            self.introduce_to(touch.with, None);
+        let through = found.map(|touch| touch.with);
+        let again = downed
+            .ask_again
+            .take()
+            .filter(|addr| Some(*addr) != through);
+        for addr in through.into_iter().chain(again) {
+            self.introduce_to(addr, None);
         }
         self.try_some(if was_heard && found.is_none() {
             BURST_DOWNED
@@ -182,9 +205,34 @@ impl Machine {
             self.hear_of_operator(update);
         }
 
-        // A rejoin needs a majority: either a side that is still up, or enough members that are
-        // down too and have been heard recently. Only a few addresses are tried at a time, so a
-        // response counts for longer in a larger cluster.
+        let Life::Downed(downed) = &mut self.life else {
+            return;
+        };
+
+        // Any packet, even one that offers no chance, makes `try_to_come_back` retry sooner.
+        downed.was_heard = true;
+        let is_own_majority = downed.last_view.size == 1;
+        match packet.body {
+            // To another member that is down, the ack is a vote.
+            Body::Ping { seq } => {
+                if packet.header.phase != Phase::Downed || downed.last_view.has(&sender.name) {
+                    self.send(from, None, &Body::Ack { seq }, Extras::default());
+                }
+            }
+            Body::Ack { .. } => self.count_support(from, &packet.header, *standing),
+            _ => {}
+        }
+
+        // A member that had continued alone needs no vote, and would get none. Two such members
+        // declare each other down when they meet.
+        if is_own_majority && packet.header.phase != Phase::Leaving {
+            self.note_chance(from);
+        }
+    }
+
+    /// Handles an ack while this member is down, and records a chance to rejoin if there is one.
+    fn count_support(&mut self, from: SocketAddr, header: &Header, standing: Option<Standing>) {
+        // Only a few addresses are tried at a time, so a vote counts longer in a larger cluster.
         let intervals = HEARD_INTERVALS + self.table.len() as u32 / 4;
         let heard_since = self
             .now
@@ -192,36 +240,113 @@ impl Machine {
         let Life::Downed(downed) = &mut self.life else {
             return;
         };
-        let is_provisional = standing.map(|standing| standing.is_provisional);
-        let is_quorate = match packet.header.phase {
-            Phase::Leaving => false,
-            Phase::Up if !packet.header.quorate => false,
-            Phase::Up if is_provisional != Some(true) => {
-                // An older release does not state whether its view is provisional.
-                if is_provisional.is_some() {
-                    downed.sponsor = Some(sender.clone());
-                }
-                true
-            }
-            Phase::Up | Phase::Downed => {
-                downed.heard.insert(sender.name.clone(), self.now);
-                downed.heard.retain(|_, at| *at >= heard_since);
 
-                // The 1 is this member.
-                (downed.heard.len() + 1) * 2 > downed.electorate
+        let may_vote = match (header.phase, standing) {
+            (Phase::Leaving, _) => false,
+            (Phase::Downed, _) => true,
+
+            // The ping has made the sender check its majority, and the result soon expires.
+            (Phase::Up, _) if !header.quorate => {
+                downed.ask_again = Some(from);
+                let soon = self.now + self.config.probe_interval;
+                return self.timers.set_at_latest(Timer::Contact, soon);
+            }
+
+            // If the only other member has restarted, no member is left that could have continued.
+            (Phase::Up, Some(standing)) if standing.is_provisional => {
+                standing.has_former_view || downed.last_view.size <= 2
+            }
+            (Phase::Up, _) => {
+                // An older release does not state whether its view is provisional.
+                if standing.is_some() {
+                    downed.sponsor = Some(header.from.clone());
+                }
+                return self.note_chance(from);
             }
         };
+        if !may_vote || !downed.last_view.has(&header.from.name) {
+            return;
+        }
 
-        // Any packet, even one that offers no chance, makes `try_to_come_back` retry sooner.
-        downed.was_heard = true;
-        if is_quorate {
+        downed.heard.insert(header.from.name.clone(), self.now);
+        downed.heard.retain(|_, at| *at >= heard_since);
+
+        // The 1 is this member.
+        if (downed.heard.len() + 1) * 2 > downed.last_view.size {
             self.note_chance(from);
         }
+    }
 
-        // Other members that are down count this response toward their majority.
-        if let Body::Ping { seq } = packet.body {
-            self.send(from, None, &Body::Ack { seq }, Extras::default());
+    /// Returns the view from before the current loss. Only a side that continues changes the view.
+    ///
+    /// Members that have joined since the loss began are therefore left out. Members that have
+    /// declared themselves down since then stay in, and so does a former view that still applies.
+    pub(super) fn last_view(&self) -> FormerView {
+        let first_lost_at = self.first_lost_at();
+        let is_after_loss = |at| first_lost_at.is_some_and(|lost_at| at > lost_at);
+        let belongs = |member: &&Member| match &member.claim {
+            _ if is_after_loss(member.known_since) => false,
+            Claim::Down { reason, decider } => {
+                let has_yielded = *reason == DownReason::Policy && *decider == member.id.name;
+                has_yielded && is_after_loss(member.since)
+            }
+            _ => true,
+        };
+
+        let members = self.table.iter().map(|(_, member)| member).filter(belongs);
+        let mut boots = self.former_view.boots.clone();
+        boots.extend(members.map(|member| (member.id.name.clone(), member.id.boot)));
+        FormerView {
+            size: boots.len() + 1,
+            boots,
         }
+    }
+
+    /// Returns whether this live member supports the rejoin of a downed one, as a sponsor or with
+    /// its vote. Schedules the pings that a sponsor needs.
+    pub(super) fn supports_rejoin(&mut self, name: &NodeName) -> bool {
+        if self.policy.is_advisory() || !matches!(self.life, Life::Up) {
+            return true;
+        }
+        if self.knows_too_few() {
+            return self.former_view.size == 0 || self.former_view.has(name);
+        }
+
+        // The contact must last at least this long. The responses that allow the rejoin are
+        // therefore to pings that were sent after the contact began.
+        let within = self.config.probe_interval * STEADY_INTERVALS;
+        self.timers.set_at_latest(Timer::Majority, self.now);
+        self.has_majority_without(&self.silent_for(within))
+    }
+
+    /// Pings members whose responses are missing from a sponsor's majority, or are about to expire.
+    pub(super) fn ping_for_majority(&mut self) {
+        let mut silent = self.silent_for(self.config.probe_interval);
+        if !matches!(self.life, Life::Up) || self.has_majority_without(&silent) {
+            return;
+        }
+        self.rng.shuffle(&mut silent);
+        silent.truncate(SPONSOR_ASKS_AT_ONCE);
+        for slot in silent {
+            self.ping(slot);
+        }
+    }
+
+    /// Returns the live members that have responded to no ping that was sent within `span`.
+    fn silent_for(&self, span: Duration) -> Vec<RowIndex> {
+        let since = Some(self.start_of(span, span).into());
+        let is_silent = |slot: &RowIndex| {
+            let member = self.table.get(*slot);
+            member.is_some_and(|member| member.answered_at < since)
+        };
+        let live = self.table.group(Group::Live).iter().copied();
+        live.filter(is_silent).collect()
+    }
+
+    /// Returns whether the live members other than `silent` are enough for a sponsor.
+    fn has_majority_without(&self, silent: &[RowIndex]) -> bool {
+        let present = self.live_count() - silent.len();
+        present > SPONSOR_ENOUGH || present * 2 > self.live_count() + self.unreachable_count()
     }
 
     /// Adopts an operator's verdict on this boot, which its own policy had already declared down.
@@ -269,11 +394,7 @@ impl Machine {
         // stays fresh for as long as that process runs.
         let is_replaced = downed.other_lived_at.is_some_and(|at| at + interval > now);
         if steady_at > now {
-            let next = self.timers.get(Timer::Contact);
-            self.timers.set(
-                Timer::Contact,
-                next.map_or(steady_at, |at| at.min(steady_at)),
-            );
+            self.timers.set_at_latest(Timer::Contact, steady_at);
         } else if !announced_lately && !is_replaced {
             downed.announced_at = Some(now);
             self.events.push_back(Event::RejoinPossible);

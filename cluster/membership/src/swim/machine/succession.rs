@@ -19,7 +19,6 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use super::quorum_contact::FormerView;
 use super::{Life, Machine};
 use crate::swim::claim::{DownReason, Update};
 use crate::swim::event::Event;
@@ -75,15 +74,11 @@ impl Machine {
         let Some(boot) = gone.boot.0.checked_add(distance) else {
             return false;
         };
-        let electorate = match &self.life {
-            Life::Downed(downed) => downed.electorate,
-            _ => self.live_count() + self.unreachable_count(),
-        };
         let speaker = self.speaker.filter(|_| self.conversation.is_none());
         self.events
             .push_back(Event::PredecessorAhead { id: gone.clone() });
         let through = speaker.map(|(addr, _)| addr);
-        self.begin_boot(BootUid(boot), electorate, through);
+        self.begin_boot(BootUid(boot), through);
         self.notices.begin_boot(&self.id);
         true
     }
@@ -110,20 +105,10 @@ impl Machine {
     /// Starts a new boot. The member table is discarded, and rebuilt by contacting its addresses,
     /// starting with `through`.
     ///
-    /// `electorate` is the size of the last view. [`is_in_touch`](Self::is_in_touch) requires a
-    /// majority of that size until the new view can be trusted.
-    pub(super) fn begin_boot(
-        &mut self,
-        boot: BootUid,
-        electorate: usize,
-        through: Option<SocketAddr>,
-    ) {
-        let members = self.table.iter().map(|(_, member)| member);
-        let members = members.filter(|member| !member.state().is_down());
-        self.former_view = FormerView {
-            size: electorate,
-            boots: members.map(|member| member.id.clone()).collect(),
-        };
+    /// [`is_in_touch`](Self::is_in_touch) requires a majority of the last view's size until the new
+    /// view can be trusted.
+    pub(super) fn begin_boot(&mut self, boot: BootUid, through: Option<SocketAddr>) {
+        self.former_view = self.last_view();
 
         // The addresses are read from the table, so they are saved before it is discarded.
         self.keep_addresses();

@@ -7,7 +7,7 @@ use crate::partition::{LeaseAnswer, Peer, Unreachable, Verdict, View};
 use crate::swim::claim::{Claim, DownReason, State};
 use crate::swim::event::Event;
 use crate::swim::table::{Group, Member, RowIndex, roster_digest};
-use crate::swim::timers::Timer;
+use crate::swim::timers::{Moment, Timer};
 
 /// The minimum delay before the policy is consulted again.
 const WAIT_LEAST: Duration = Duration::from_millis(1);
@@ -167,6 +167,17 @@ impl Machine {
         }
     }
 
+    /// Returns when the first of the unreachable members was lost.
+    ///
+    /// A member that was already unreachable when it became known was lost before this process knew
+    /// any of the others, so it does not determine who is a newcomer.
+    pub(super) fn first_lost_at(&self) -> Option<Moment> {
+        let slots = self.table.group(Group::Unreachable).iter();
+        let lost = slots.filter_map(|slot| self.table.get(*slot));
+        let witnessed = lost.filter(|lost| lost.was_known_otherwise());
+        witnessed.map(|lost| lost.since).min()
+    }
+
     /// Builds the input of the partition policy, which sorts the members by whether they count for
     /// this side of the partition.
     fn view(&self) -> View {
@@ -181,13 +192,7 @@ impl Machine {
             record: member.record.clone(),
         };
 
-        // A member that was already unreachable when it became known was lost before this process
-        // knew any of the others, so it does not determine who is a newcomer.
-        let witnessed = |lost: &&Member| lost.was_known_otherwise();
-        let first_lost_at = members(Group::Unreachable)
-            .filter(witnessed)
-            .map(|lost| lost.since)
-            .min();
+        let first_lost_at = self.first_lost_at();
         let mut view = View {
             reachable: vec![Peer {
                 id: self.id.clone(),
@@ -196,7 +201,7 @@ impl Machine {
             silent: Vec::new(),
             newcomers: Vec::new(),
             unreachable: Vec::new(),
-            witnessed: members(Group::Unreachable).all(|lost| witnessed(&lost)),
+            witnessed: members(Group::Unreachable).all(Member::was_known_otherwise),
             stable_for: self.now.saturating_sub(self.unreachable_changed_at),
             lease: self.lease.answer,
         };

@@ -51,7 +51,8 @@ pub struct Header {
     /// Whether the receiver is asked to respond with its own record.
     pub introduce: bool,
     /// Whether the sender sees more reachable than unreachable members. A downed member may rejoin
-    /// through a live member only if this is set.
+    /// through a live member only if this is set. In an ack to a downed member, it is clear unless
+    /// the sender supports that rejoin.
     pub quorate: bool,
     /// The fingerprint of the sender's whole view, which is 4 bytes for any cluster size.
     pub digest: u32,

@@ -7,6 +7,7 @@ use super::primitives::Reader;
 
 const FLAG_PROVISIONAL: u8 = 0b01;
 const FLAG_ROSTER: u8 = 0b10;
+const FLAG_FORMER_VIEW: u8 = 0b100;
 
 /// The sender's standing in its cluster, for rejoins and for the vote of a partition policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,6 +15,9 @@ pub(crate) struct Standing {
     /// Whether the sender's view may be only a small part of the cluster. That is so if it knows no
     /// other member, or has rejoined and knows no majority of its previous view.
     pub(crate) is_provisional: bool,
+    /// Whether the sender has rejoined, and still applies its previous view. A process that has
+    /// restarted does not know that view.
+    pub(crate) has_former_view: bool,
     /// The fingerprint of the members, their reachability and their roles. It is sent only while a
     /// member is unreachable.
     pub(crate) roster: Option<u32>,
@@ -27,7 +31,12 @@ impl Standing {
             0
         };
         let roster = self.roster.map_or(0, |_| FLAG_ROSTER);
-        out.push(provisional | roster);
+        let former_view = if self.has_former_view {
+            FLAG_FORMER_VIEW
+        } else {
+            0
+        };
+        out.push(provisional | roster | former_view);
         out.extend(self.roster.into_iter().flat_map(u32::to_le_bytes));
     }
 
@@ -40,6 +49,7 @@ impl Standing {
         };
         Some(Self {
             is_provisional: flags & FLAG_PROVISIONAL != 0,
+            has_former_view: flags & FLAG_FORMER_VIEW != 0,
             roster,
         })
     }
@@ -65,15 +75,20 @@ mod tests {
             quorate: true,
             digest: 7,
         };
-        let standings = [(true, None), (false, None), (false, Some(u32::MAX))];
+        let standings = [
+            (true, false, None),
+            (true, true, None),
+            (false, false, Some(u32::MAX)),
+        ];
         for body in [Body::Ping { seq: 300 }, Body::Gossip] {
             let plain = PacketWriter::new(&header, &body, 100).finish();
             let plain = Packet::receive(Versions::FIRST, &plain).unwrap();
             assert_eq!(plain.standing, None);
 
-            for (is_provisional, roster) in standings {
+            for (is_provisional, has_former_view, roster) in standings {
                 let standing = Some(Standing {
                     is_provisional,
+                    has_former_view,
                     roster,
                 });
                 let bytes = PacketWriter::with_standing(&header, &body, standing, 100).finish();
