@@ -44,7 +44,7 @@ pub enum Direction {
 /// A network fault in one direction. The default has no effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Impairment {
-    /// Whether all traffic is blocked.
+    /// Whether the traffic is blocked, as by [`Gate::cut`].
     pub is_cut: bool,
     /// The delay that is added to outgoing traffic.
     pub delay: Duration,
@@ -103,7 +103,8 @@ impl Gate {
         Self::default()
     }
 
-    /// Blocks all traffic with the node that listens at `addr`.
+    /// Drops the datagrams to and from the node that listens at `addr`, and stalls the links that
+    /// this node opens to it. To separate two nodes completely, cut on both.
     pub fn cut(&self, addr: SocketAddr) {
         self.change(|state| {
             state.cut.insert(addr);

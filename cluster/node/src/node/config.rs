@@ -333,7 +333,8 @@ impl NodeConfig {
         self
     }
 
-    /// Routes all traffic of the node through a gate, which a test can [cut](Gate::cut).
+    /// Routes the datagrams and the outgoing links of the node through a gate, which a test can
+    /// [cut](Gate::cut).
     pub fn gate(mut self, gate: Gate) -> Self {
         self.gate = Some(gate);
         self
