@@ -352,6 +352,7 @@ impl<M: Send + 'static> Hosted for Cell<M> {
         let restart_follows = match state {
             AddressState::Restarting => {
                 // A drain may have closed it.
+                self.core.end_drain();
                 self.queue.reopen();
                 true
             }

@@ -72,7 +72,8 @@ impl Intake {
         }
     }
 
-    /// Waits until a drain or an incarnation has begun since the last call.
+    /// Waits until a drain or an incarnation has begun, or a restart has ended a drain, since the
+    /// last call.
     pub async fn changed(&self) {
         self.signal.changed.notified().await;
     }

@@ -338,7 +338,8 @@ impl<M> ActorRef<M> {
         self.cell.core.state()
     }
 
-    /// Returns whether the current or last incarnation was told to drain.
+    /// Returns whether the current or last incarnation was told to drain, and no restart has
+    /// ended that drain.
     #[doc(hidden)]
     pub fn is_draining(&self) -> bool {
         self.cell.core.is_draining()

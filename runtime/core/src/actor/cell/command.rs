@@ -156,6 +156,21 @@ impl Core {
         }
     }
 
+    /// Clears the drain of an incarnation that has exited, unless it applies to the next one. The
+    /// address would otherwise count as draining for its whole backoff.
+    pub(crate) fn end_drain(&self) {
+        let end = |commands| {
+            let has_ended = (commands & !of_next_incarnation(commands)) & DRAIN != 0;
+            has_ended.then_some(commands & !(DRAIN | HELD))
+        };
+        let ended = self
+            .commands
+            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, end);
+        if ended.is_ok() {
+            self.notify_intakes();
+        }
+    }
+
     /// Returns whether the run loop is about to read `commands`, so that a command needs no
     /// wake-up.
     pub(crate) fn attends(&self) -> bool {
