@@ -83,6 +83,12 @@ pub(crate) trait Callback<V>: Send {
         false
     }
 
+    /// Returns whether it is known that its asker has stopped waiting. Other threads spin in the
+    /// meantime, so it must not block or panic.
+    fn is_abandoned(&self) -> bool {
+        false
+    }
+
     /// If it stands in for a right that was lent, takes that right back.
     #[cfg_attr(
         not(feature = "wire"),
@@ -272,14 +278,20 @@ impl<V> Right<V> {
         Self::of(word)
     }
 
-    /// Returns whether the asker has stopped waiting. Always `false` for a callback or a used
-    /// right.
+    /// Returns whether the asker has stopped waiting. Always `false` for a used right.
     pub(crate) fn is_abandoned(&self) -> bool {
         let word = self.hold();
-        let is_abandoned = !word.is_null() && word.addr() & CALL == 0 && {
+        let is_abandoned = if word.is_null() {
+            false
+        } else if word.addr() & CALL == 0 {
             // SAFETY: An unused right keeps its slot alive, and `hold` keeps other threads from
             // using the right.
             unsafe { (*word).state.load(Relaxed) == ABANDONED }
+        } else {
+            let call = word.map_addr(|address| address & !CALL).cast::<Call<V>>();
+            // SAFETY: The CALL bit shows that `calling` made this pointer from such a box, which an
+            // unused right owns. `hold` gives this thread exclusive access, so `Send` suffices.
+            unsafe { (*call).is_abandoned() }
         };
         self.word.store(word, Release);
         is_abandoned

@@ -8,7 +8,7 @@
 //!
 //! The message of an ask is never returned, so its replies simply move out.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_base::sync::MutexExt;
 
@@ -123,13 +123,16 @@ impl<T: Send + 'static> Callback<Outcome<T>> for StandIn<T> {
 /// Returns a reply that passes its outcome to `send_back`.
 ///
 /// With `is_of_ask`, it counts as forwarded if it is discarded in a message that is not a request.
+/// With an `asker`, it is abandoned once that is dropped.
 pub(super) fn arrived<T: Send + 'static>(
     is_of_ask: bool,
+    asker: Option<Weak<()>>,
     send_back: impl FnOnce(Outcome<T>) + Send + 'static,
 ) -> Reply<T> {
     let arrived = Arrived {
         send_back,
         is_of_ask,
+        asker,
     };
     let right = Right::calling(Box::new(arrived));
     Reply { right }
@@ -138,11 +141,17 @@ pub(super) fn arrived<T: Send + 'static>(
 struct Arrived<F> {
     send_back: F,
     is_of_ask: bool,
+    asker: Option<Weak<()>>,
 }
 
 impl<V, F: FnOnce(V) + Send> Callback<V> for Arrived<F> {
     fn call(self: Box<Self>, outcome: V) {
         (self.send_back)(outcome);
+    }
+
+    fn is_abandoned(&self) -> bool {
+        let asker = self.asker.as_ref();
+        asker.is_some_and(|asker| asker.strong_count() == 0)
     }
 
     fn is_of_ask(&self) -> bool {

@@ -17,7 +17,7 @@ use std::{
     any::type_name,
     cell::{Cell, RefCell},
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
-    sync::Arc,
+    sync::{Arc, Weak},
 };
 
 use serde::{
@@ -65,6 +65,8 @@ thread_local! {
     static IMPORT: RefCell<Option<Arc<dyn Import>>> = const { RefCell::new(None) };
     /// Applied to the replies that this thread is deserializing.
     static INTERCEPTOR: Cell<Option<Interceptor>> = const { Cell::new(None) };
+    /// Set inside [`with_asker`].
+    static ASKER: RefCell<Option<Weak<()>>> = const { RefCell::new(None) };
     /// The number of replies that this thread has deserialized. It wraps around.
     static IMPORTED: Cell<usize> = const { Cell::new(0) };
     /// Set while this thread serializes a message that its sender does not get back.
@@ -150,6 +152,25 @@ pub fn intercept<R>(interceptor: Interceptor, decode: impl FnOnce() -> R) -> R {
     }
     let _restore = Restore(INTERCEPTOR.swap(Some(interceptor)));
     decode()
+}
+
+/// Runs `decode` for an ask of this process. The replies that it imports are
+/// [abandoned](Reply::is_abandoned) once `asker` is dropped.
+#[doc(hidden)]
+pub fn with_asker<R>(asker: Option<&Arc<()>>, decode: impl FnOnce() -> R) -> R {
+    struct Restore(Option<Weak<()>>);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            ASKER.replace(self.0.take());
+        }
+    }
+    let _restore = Restore(ASKER.replace(asker.map(Arc::downgrade)));
+    decode()
+}
+
+/// Returns the asker of the enclosing [`with_asker`].
+fn asker() -> Option<Weak<()>> {
+    ASKER.with_borrow(Option::clone)
 }
 
 /// Runs `decode`, and also returns how many replies it deserialized.
@@ -311,7 +332,7 @@ fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
     // Sharding passes a request through mailboxes and nodes of its own, which is no forwarding. Its
     // interceptor knows whether an entity has seen the request.
     let is_of_ask = interceptor.is_none();
-    Ok(leaving::arrived(is_of_ask, send_back))
+    Ok(leaving::arrived(is_of_ask, asker(), send_back))
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use std::{
     fmt,
     pin::Pin,
     sync::{
-        Arc, OnceLock, Weak,
+        Arc, Mutex, OnceLock, Weak,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -20,7 +20,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
-use treewarden_base::random::fresh_seed;
+use treewarden_base::{random::fresh_seed, sync::MutexExt};
 use treewarden_runtime::{
     AskError, MessageContext, Reply,
     routing::{AskTerms, hash_of},
@@ -317,7 +317,10 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
             });
 
             let mut waiting = Waiting { route: self, ask };
-            let answer = self.bucket.ask(terms, question).await;
+            let answer = self
+                .bucket
+                .ask(terms, question, KeyedCall::shorten_timeout)
+                .await;
             waiting.ask = NO_ASK;
             answer.map_err(|error| match error {
                 RemoteAskError::NoReceiver { .. } => RemoteAskError::NoReceiver {
@@ -388,6 +391,20 @@ impl<M> KeyedCall<M> {
     pub fn is_ask(&self) -> bool {
         self.timeout.is_some() || self.ask != NO_ASK
     }
+
+    /// Deducts the time that an ask has spent waiting for a host from its timeout.
+    fn shorten_timeout(&mut self, deadline: Instant) {
+        let Some(timeout) = &mut self.timeout else {
+            return;
+        };
+        *timeout = deadline.saturating_duration_since(Instant::now());
+
+        // A local host gets this message without decoding it again.
+        let replies = self.replies.upgrade();
+        if let Some(replies) = replies.filter(|replies| replies.ask.get().is_some()) {
+            replies.end_by(deadline);
+        }
+    }
 }
 
 /// Stands for a missing timeout.
@@ -407,7 +424,7 @@ const NO_ASK: u64 = 0;
 pub struct OpenReplies {
     /// The number of the ask, if the message has no other reply.
     ask: OnceLock<u64>,
-    deadline: OnceLock<Instant>,
+    deadline: Mutex<Option<Instant>>,
     /// The way back to the callers. It is dropped when their link ends.
     importer: Option<Weak<dyn Import>>,
 }
@@ -416,14 +433,20 @@ impl OpenReplies {
     /// Records that the caller no longer waits, if `is_dropped` accepts the number of its ask.
     pub fn abandon_if(&self, is_dropped: impl FnOnce(&u64) -> bool) {
         if self.ask.get().is_some_and(is_dropped) {
-            self.deadline.get_or_init(Instant::now);
+            self.end_by(Instant::now());
         }
+    }
+
+    /// Records that the caller waits until `latest` at most.
+    fn end_by(&self, latest: Instant) {
+        let mut deadline = self.deadline.locked();
+        *deadline = Some(deadline.map_or(latest, |deadline| deadline.min(latest)));
     }
 
     /// Returns whether a caller may still wait for one of the replies.
     pub fn are_awaited(&self, now: Instant) -> bool {
         let is_linked = (self.importer.as_ref()).is_none_or(|weak| weak.strong_count() > 0);
-        is_linked && self.deadline.get().is_none_or(|deadline| now < *deadline)
+        is_linked && self.deadline.locked().is_none_or(|deadline| now < deadline)
     }
 }
 
@@ -480,7 +503,7 @@ impl<M: RemoteMessage> RemoteMessage for KeyedCall<M> {
         if count == 1 {
             replies.ask.get_or_init(|| ask);
             if let Some(timeout) = timeout {
-                replies.deadline.get_or_init(|| Instant::now() + timeout);
+                replies.end_by(Instant::now() + timeout);
             }
         }
         Ok(Self {

@@ -19,7 +19,7 @@ use tokio::{
 };
 use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
-use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms};
+use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms, wire};
 
 use super::ask::Question;
 use crate::{
@@ -276,10 +276,13 @@ impl<M: RemoteMessage> Named<M> {
 
     /// Asks the holder of the name. If the holder has not handled the request because it has
     /// stopped or has no link, waits for a holder again and repeats the request.
+    ///
+    /// If the ask has a deadline, `note_deadline` gets it with the message of each attempt.
     pub(super) async fn ask<T: Send + 'static>(
         self: &Arc<Self>,
         terms: AskTerms,
         question: Question<'_, M, T>,
+        note_deadline: fn(&mut M, Instant),
     ) -> Result<T, RemoteAskError> {
         // This deadline limits only the waits for a holder. The reply is awaited under `terms`,
         // which may have no deadline.
@@ -309,13 +312,21 @@ impl<M: RemoteMessage> Named<M> {
 
             let incarnation = holder.incarnation();
 
+            // A local handler can tell when this attempt ends. That says nothing about other askers.
+            let asker = (holder.actor.is_local() && request.can_repeat()).then(Arc::default);
+            let attempt = wire::with_asker(asker.as_ref(), || request.attempt())?;
+            let attempt = move |reply| {
+                let mut message = attempt(reply);
+                if let Some(deadline) = own_deadline {
+                    note_deadline(&mut message, deadline);
+                }
+                message
+            };
+
             // A holder that hands over waits for the asks that it has accepted.
             let pending = holder.asks.clone().map(LocalAsks::begin);
-            let answer = holder
-                .actor
-                .ask_with(terms.clone(), request.attempt()?)
-                .await;
-            drop(pending);
+            let answer = holder.actor.ask_with(terms.clone(), attempt).await;
+            drop((pending, asker));
             let error = match answer {
                 Ok(answer) => return Ok(answer),
                 Err(error) => error,
