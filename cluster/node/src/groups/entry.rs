@@ -23,7 +23,7 @@ pub const TOPIC_BYTES_MAX: usize = 200;
 pub(super) const CLAIMED_BY_SINGLETON: u64 = 0;
 
 /// A bit that is set in the claim times of a node that was declared down. Its names were free in
-/// the meantime, so its claims must lose against those of the other nodes.
+/// the meantime, so its claims must lose against those of the other nodes until it has caught up.
 pub(super) const CLAIMED_BEFORE_REJOIN: u64 = 1 << 63;
 
 /// The location of an actor: one boot of a node, and the name under which that node exposes it.

@@ -351,9 +351,9 @@ impl ClusterGroups {
     /// older node wins. The other claim is withdrawn, and its node receives
     /// [`Change::NameLost`](super::Change::NameLost). A name is therefore a way to find an actor, and not a lock.
     ///
-    /// A node that was declared down loses each name that another node has registered since. An
-    /// actor in the tree of a running `singleton::child` takes its name from any other node, and
-    /// does not lose it.
+    /// A node that was declared down loses each name that another node has registered in its
+    /// absence. Its other names count as claimed at its return. An actor in the tree of a running
+    /// `singleton::child` takes its name from any other node, and does not lose it.
     ///
     /// # Errors
     ///
@@ -711,6 +711,6 @@ impl fmt::Debug for ClusterGroups {
 }
 
 /// Returns the wall-clock time in milliseconds. It is used only to order claims.
-fn clock_ms() -> u64 {
+pub(super) fn clock_ms() -> u64 {
     u64::try_from(wall_clock().as_millis()).unwrap_or(u64::MAX)
 }

@@ -2,8 +2,9 @@
 //!
 //! The driver calls [`Replica::observe`] after each membership change, and [`Replica::receive`] for
 //! each message. It calls [`Replica::handle_timeout`] at [`Replica::poll_timeout`] and after local
-//! changes. It then sends the messages from [`Replica::poll_transmit`], and publishes the changes
-//! from [`Replica::poll_change`]. Messages may be lost.
+//! changes, and [`Replica::renew_claims`] before that. It then sends the messages from
+//! [`Replica::poll_transmit`], and publishes the changes from [`Replica::poll_change`]. Messages may
+//! be lost.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -32,6 +33,16 @@ pub(super) struct Request {
     since: u64,
 }
 
+/// The state of this node's claims to names.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Claims {
+    Regular,
+    /// They are marked with [`CLAIMED_BEFORE_REJOIN`].
+    Demoted,
+    /// They are still marked, but this node has caught up, and has withdrawn those with a rival.
+    Uncontested,
+}
+
 #[derive(Debug)]
 pub(crate) struct Replica {
     me: NodeId,
@@ -44,6 +55,7 @@ pub(crate) struct Replica {
     members: BTreeMap<NodeId, Standing>,
     my_standing: Standing,
     is_cut_off: bool,
+    claims: Claims,
     /// The last published holder of each name.
     holders: BTreeMap<String, Address>,
     /// The version of this node's entries up to which changes have been sent.
@@ -75,6 +87,7 @@ impl Replica {
             members: BTreeMap::new(),
             my_standing: Standing::default(),
             is_cut_off: false,
+            claims: Claims::Regular,
             holders: BTreeMap::new(),
             told: 0,
             entries_max: ENTRIES_MAX,
@@ -461,7 +474,28 @@ impl Replica {
         }
     }
 
+    /// Turns the claims that have outlasted this node's absence into claims of the wall-clock time
+    /// `now_ms`, once it has caught up. They would otherwise lose against every later claim.
+    ///
+    /// Their original time would win against a claim from the absence that has not arrived yet.
+    pub(crate) fn renew_claims(&mut self, now_ms: u64) {
+        if self.claims != Claims::Uncontested {
+            return;
+        }
+        self.claims = Claims::Regular;
+        for key in self.mine.keys().cloned().collect::<Vec<_>>() {
+            if let Key::Name { name } = &key
+                && let Some(claim) = self.mine.entry(&key).cloned()
+                && claim.claimed_ms & CLAIMED_BEFORE_REJOIN != 0
+            {
+                self.mine.set(key.clone(), claim.target, now_ms);
+                self.settle_name(name);
+            }
+        }
+    }
+
     fn demote_claim(&mut self, name: &str) {
+        self.claims = Claims::Demoted;
         let key = Key::Name {
             name: name.to_owned(),
         };
@@ -550,6 +584,13 @@ impl Replica {
         if !self.members.contains_key(&from) {
             // The sender is down, or is not yet known to membership.
             return;
+        }
+
+        if self.claims == Claims::Demoted && !self.is_cut_off {
+            let is_known = |(owner, version): &(NodeId, u64)| self.version_of(owner) >= *version;
+            if versions.iter().all(is_known) {
+                self.claims = Claims::Uncontested;
+            }
         }
 
         let queued_before = self.transmits.len();

@@ -9,7 +9,11 @@ use tokio::{
 };
 use treewarden_runtime::ActorRef;
 
-use super::{entry::Standing, gossip::Gossip, handle::Directory};
+use super::{
+    entry::Standing,
+    gossip::Gossip,
+    handle::{Directory, clock_ms},
+};
 use crate::{
     agent::Events,
     membership::{MemberInfo, Metadata, NodeId},
@@ -68,6 +72,7 @@ pub(crate) async fn run(
 
             // `true` states that this node is reachable from itself.
             let differs = replica.observe(Standing::new(true, &metadata), alive);
+            replica.renew_claims(clock_ms());
             replica.handle_timeout(began.elapsed());
             let transmits = std::iter::from_fn(|| replica.poll_transmit()).collect::<Vec<_>>();
             (transmits, differs)
