@@ -375,6 +375,19 @@ impl AgentHandle {
         let _ = self.commands.send(Command::Candidacies(all)).await; // The agent may have stopped.
     }
 
+    /// Returns a receiver of whether this node's record lists its candidacies. It does not if they
+    /// do not fit, or if the node speaks only the first version of the protocol.
+    #[doc(hidden)]
+    pub fn lists_candidacies(&self) -> watch::Receiver<bool> {
+        lock(&self.view).lists_candidacies.subscribe()
+    }
+
+    /// Returns the [counters](Self::stats) as of the agent's last step, without waiting for it.
+    #[doc(hidden)]
+    pub fn latest_stats(&self) -> AgentStats {
+        lock(&self.view).stats
+    }
+
     /// Returns whether this boot has ever known another member.
     #[doc(hidden)]
     pub fn has_met_a_member(&self) -> bool {

@@ -5,7 +5,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use tokio::sync::watch;
 
-use crate::swim::{BootUid, DownReason, Machine, MemberInfo, Metadata, NodeId, NodeName, State};
+use super::handle::AgentStats;
+use crate::swim::{
+    BootUid, Candidacy, DownReason, Machine, MemberInfo, Metadata, NodeId, NodeName, State,
+};
 use treewarden_base::sync::MutexExt;
 
 /// Shared between the task, which writes, and the handles.
@@ -34,6 +37,9 @@ pub(super) struct View {
     pub(super) my_metadata: Metadata,
     /// Signals a change of `my_metadata`, for which there is no event.
     pub(super) my_metadata_changed: watch::Sender<()>,
+    /// Whether this member's record lists its candidacies.
+    pub(super) lists_candidacies: watch::Sender<bool>,
+    pub(super) stats: AgentStats,
     /// The greatest singleton epoch that this node knows.
     pub(super) epoch_seen: u64,
     /// Whether this boot has known another member, even one that is forgotten by now.
@@ -51,11 +57,21 @@ impl View {
             stays_down: false,
             my_metadata: machine.record().metadata.clone(),
             my_metadata_changed: watch::Sender::new(()),
+            lists_candidacies: watch::Sender::new(lists_candidacies(machine)),
+            stats: AgentStats::default(),
             epoch_seen: machine.epoch_seen(),
             has_met_a_member: false,
             members: BTreeMap::new(),
             by_age: BTreeSet::new(),
         }
+    }
+
+    /// Copies the values that change without an event.
+    pub(super) fn update(&mut self, machine: &Machine, stats: AgentStats) {
+        self.stats = stats;
+        let is_listed = lists_candidacies(machine);
+        self.lists_candidacies
+            .send_if_modified(|was| std::mem::replace(was, is_listed) != is_listed);
     }
 
     /// Sets the row of a name, or removes it if `row` is `None`.
@@ -99,6 +115,10 @@ impl View {
         let names = self.by_age.iter().map(|(_, name)| name);
         names.filter_map(|name| self.members.get(name))
     }
+}
+
+fn lists_candidacies(machine: &Machine) -> bool {
+    Candidacy::all_of(machine.record()).is_some()
 }
 
 pub(super) fn lock(view: &SharedView) -> MutexGuard<'_, View> {

@@ -1,7 +1,7 @@
 //! The singletons for which a member is a candidate, as its record publishes them.
 
 use super::metadata::Record;
-use super::wire::{candidacies_of, spares_holders};
+use super::wire::{candidacies_of, omits_candidacies, spares_holders};
 
 /// A member's participation in the election of one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,6 +23,12 @@ impl Candidacy {
     /// release 0.1.5, and if they do not fit beside the metadata.
     pub fn all_of(record: &Record) -> Option<impl Iterator<Item = Self>> {
         candidacies_of(record)
+    }
+
+    /// Returns whether a member states that its candidacies do not fit beside its metadata.
+    #[doc(hidden)]
+    pub fn are_omitted(record: &Record) -> bool {
+        omits_candidacies(record)
     }
 
     /// Returns whether a candidate leaves a singleton with a younger holder, and waits for the margin

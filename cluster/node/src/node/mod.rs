@@ -243,7 +243,6 @@ impl Node {
         let gate = config.gate.clone();
         let consensus = config.consensus.clone().map(consensus::Kept::new);
         let agent_config = config.into_agent(key, keyring.clone(), metadata);
-        let versions = agent_config.membership.versions();
 
         // The links own the TCP listener, and pass the gossip streams on to the agent.
         let (stream_sender, gossip_streams) = mpsc::channel(CONVERSATIONS_WAITING_MAX);
@@ -303,7 +302,7 @@ impl Node {
 
         let has_joined = readiness.has_joined.subscribe();
         let inner = Arc::new(Inner {
-            elections: Elections::new(system, &cluster, &agent, versions, founds, has_joined),
+            elections: Elections::new(system, &cluster, &agent, founds, has_joined),
             readiness,
             system: system.clone(),
             cluster,
@@ -748,6 +747,8 @@ impl Inner {
             Ok(Ok(())) => {}
             // The node has already left, or was declared down.
             Ok(Err(error)) => tracing::debug!(%error, "the node had already left or was down"),
+            // The leave has been gossiped since it began, and only a long linger is cut short.
+            Err(_) if self.agent.state().is_down() => {}
             Err(_) => tracing::warn!(
                 "leaving the cluster timed out; other members will find this node unreachable"
             ),

@@ -1,13 +1,7 @@
 //! The metrics and system events of a node.
 
-use std::{
-    sync::{Arc, Mutex, Weak},
-    time::Duration,
-};
+use std::{sync::Weak, time::Duration};
 
-use tokio::runtime::Handle;
-use treewarden_base::sync::MutexExt;
-use treewarden_base::task;
 use treewarden_runtime::{MetricFamily, Severity, SystemEvent, keys};
 
 use super::{Inner, state_kind};
@@ -16,9 +10,6 @@ use crate::{
     membership::{DownReason, Event},
     remote::{LinkCount, LinkCounters, Refusal, Refused},
 };
-
-/// The timeout for reading the agent's counters, because its task may be busy.
-const ANSWER_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// Registers the node's metrics for as long as the node runs, and the listeners that emit the
 /// events of its links.
@@ -46,10 +37,8 @@ pub(super) fn show_figures(node: Weak<Inner>) {
             });
     }
 
-    // A scrape may run outside the runtime. The callback returns `None` to unregister itself, once
-    // the node has stopped or if a secondary node has no certificate.
-    let runtime = Handle::current();
-    let stats = Arc::new(Mutex::new(AgentStats::default()));
+    // The callback returns `None` to unregister itself, once the node has stopped or if a secondary
+    // node has no certificate.
     system.metrics().add(move || {
         let node = node.upgrade().filter(|node| !node.agent.has_stopped())?;
 
@@ -66,17 +55,7 @@ pub(super) fn show_figures(node: Weak<Inner>) {
         let mut families = links(node.links.counters());
         families.push(members(&node));
         families.extend(node.certificate_ends().map(certificate));
-        families.extend(gossip(&stats.locked()));
-
-        // The callback must not block, and the agent's counters need a round trip to its task. They
-        // are fetched in the background, so each scrape reports those from the previous one.
-        let agent = node.agent.clone();
-        let stats = stats.clone();
-        task::detach_on(&runtime, async move {
-            if let Ok(Ok(now)) = tokio::time::timeout(ANSWER_TIME_MAX, agent.stats()).await {
-                *stats.locked() = now;
-            }
-        });
+        families.extend(gossip(&node.agent.latest_stats()));
         Some(families)
     });
 }

@@ -12,11 +12,7 @@ use tokio::sync::watch;
 use treewarden_base::task;
 
 use crate::agent::AgentHandle;
-use crate::membership::wire::{Versions, record_bytes};
-use crate::membership::{Candidacy, RECORD_BYTES_MAX, Record};
-
-/// The most bytes that accompany the candidacies in a record: the epoch, their length and the flags.
-const LIST_OVERHEAD_BYTES: usize = 10 + 2 + 1;
+use crate::membership::{Candidacy, Record};
 
 /// What a member's record states about one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,22 +51,20 @@ impl Participation {
 #[derive(Clone, Debug)]
 pub(super) struct Candidacies {
     all: watch::Sender<BTreeMap<u64, Candidacy>>,
-    /// Whether the other members can certainly read the candidacies from this node's record.
+    /// Whether the other members can read the candidacies from this node's record.
     pub(super) are_visible: watch::Receiver<bool>,
     runtime: Handle,
 }
 
 impl Candidacies {
     /// Starts a task that passes each change to the agent, until all clones are dropped.
-    ///
-    /// `versions` are the gossip versions that this node speaks.
-    pub(super) fn publish(agent: AgentHandle, versions: Versions) -> Self {
+    pub(super) fn publish(agent: AgentHandle) -> Self {
         let (all, mut changes) = watch::channel(BTreeMap::new());
-        let has_list = versions != Versions::FIRST;
-        let (visibility, are_visible) = watch::channel(has_list);
-        let mut metadata = agent.metadata_changes();
+        let are_visible = agent.lists_candidacies();
+        let mut visibility = are_visible.clone();
 
         task::detach(async move {
+            let mut were_hidden = false;
             loop {
                 tokio::select! {
                     biased;
@@ -81,21 +75,20 @@ impl Candidacies {
                         let all = changes.borrow_and_update().values().copied().collect();
                         agent.set_candidacies(all).await;
                     }
-                    Ok(()) = metadata.changed() => {}
+                    Ok(()) = visibility.changed() => {}
                 }
 
                 let count = changes.borrow().len();
-                let is_visible = has_list && (count == 0 || list_fits(&agent, versions, count));
-                let is_news = visibility
-                    .send_if_modified(|was| std::mem::replace(was, is_visible) != is_visible);
-                if is_news && !is_visible {
+                let are_hidden = count > 0 && !*visibility.borrow();
+                if are_hidden && !were_hidden {
                     tracing::warn!(
                         singletons = count,
-                        "the metadata of this node leaves too little room for its list of \
-                         singletons, so it may count as a candidate for all, and makes way for older \
-                         candidates; shorten the metadata"
+                        "the gossip record of this node lacks its list of singletons, so it counts as \
+                         a candidate for all, and makes way for older candidates; shorten the \
+                         metadata, or use a newer wire version"
                     );
                 }
+                were_hidden = are_hidden;
             }
         });
         Self {
@@ -135,23 +128,10 @@ impl Candidacies {
     }
 }
 
-/// Returns whether this many candidacies fit beside the node's metadata, whatever the version of its
-/// record and the epoch are. Both change without notice.
-fn list_fits(agent: &AgentHandle, versions: Versions, count: usize) -> bool {
-    let largest = Record {
-        version: u64::MAX,
-        addr: agent.addr(),
-        metadata: agent.metadata(),
-        versions,
-        unknown: vec![0; LIST_OVERHEAD_BYTES + count * size_of::<u32>()].into(),
-    };
-    record_bytes(&largest) <= RECORD_BYTES_MAX
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::membership::Metadata;
+    use crate::membership::{Metadata, wire::Versions};
 
     #[test]
     fn node_of_an_earlier_release_may_run_any_singleton() {

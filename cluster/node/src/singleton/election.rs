@@ -467,6 +467,9 @@ impl SingletonElection {
         if member.as_ref().map(|member| member.state) == Some(State::Unreachable) {
             return Some(format!("the oldest candidate, {first}, is unreachable"));
         }
+        if self.may_have_hidden_holder(&first) {
+            return None;
+        }
         if member.is_some_and(|member| self.participation(&member) == Participation::Unknown) {
             // A node of an earlier release waits for every older member, candidate or not.
             let oldest = self.agent.look_by_age(|members| {
@@ -493,6 +496,19 @@ impl SingletonElection {
             "the oldest candidate is {}, which needs {needs}",
             first.name
         ))
+    }
+
+    /// Returns whether a member whose candidacies do not fit into its record may run the work. Without
+    /// a lease, such a holder makes way unless it is the `first` in line.
+    fn may_have_hidden_holder(&self, first: &NodeId) -> bool {
+        let may_hold = |member: &MemberInfo| {
+            let is_eligible = member.state.is_reachable() && self.has_role(Some(member));
+            is_eligible && (member.id == *first || self.claim.is_some())
+        };
+        self.agent.look_by_age(|members| {
+            let mut hidden = members.filter(|member| Candidacy::are_omitted(&member.record));
+            hidden.any(may_hold)
+        })
     }
 
     /// Passes the current view of the cluster to the state machine, and returns its command. For an
@@ -663,14 +679,9 @@ mod tests {
     use super::*;
     use crate::agent::{Agent, AgentConfig, Preset, Seed, skew};
     use crate::datagram::Key;
-    use crate::membership::wire::{VERSION_MAX, Versions};
     use crate::singleton::SingletonConfig;
 
     const LIMIT: Duration = Duration::from_secs(30);
-
-    fn versions() -> Versions {
-        Versions::up_to(VERSION_MAX)
-    }
 
     fn joined() -> watch::Receiver<bool> {
         watch::channel(true).1
@@ -690,7 +701,7 @@ mod tests {
             settling: Duration::ZERO,
             ..SingletonConfig::new(LIMIT)
         };
-        let node = Elections::new(&System::new("a"), "test", &a, versions(), false, joined());
+        let node = Elections::new(&System::new("a"), "test", &a, false, joined());
         let mut election = SingletonElection::new(&node, "work", at_once.into());
 
         let mut later = config("b");
@@ -738,7 +749,6 @@ mod tests {
             &System::new(node),
             "test",
             &agent,
-            versions(),
             seeds.is_empty(),
             joined(),
         );

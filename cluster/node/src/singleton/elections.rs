@@ -12,7 +12,6 @@ use treewarden_runtime::System;
 
 use super::candidates::{Candidacies, Participation};
 use crate::agent::AgentHandle;
-use crate::membership::wire::Versions;
 use crate::membership::{Candidacy, NodeId};
 
 /// How long a leave waits for work that no supervisor stops.
@@ -44,7 +43,6 @@ impl Elections {
         system: &System,
         cluster: &str,
         agent: &AgentHandle,
-        versions: Versions,
         founds: bool,
         has_joined: watch::Receiver<bool>,
     ) -> Self {
@@ -55,7 +53,7 @@ impl Elections {
             founds,
             has_joined,
             leaving: watch::Sender::new(0),
-            candidacies: Candidacies::publish(agent.clone(), versions),
+            candidacies: Candidacies::publish(agent.clone()),
             active_work: Arc::default(),
             active_trees: Arc::default(),
             created: AtomicU64::new(0),

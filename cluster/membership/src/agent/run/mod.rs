@@ -97,6 +97,8 @@ impl<T: DatagramTransport> Driver<T> {
         loop {
             // The flush comes first, because it sends the last packets and can itself set `ended`.
             self.flush();
+            let stats = self.stats();
+            lock(&self.view).update(&self.machine, stats);
             if self.ended {
                 break;
             }

@@ -15,7 +15,7 @@ use crate::swim::metadata::{Metadata, MetadataError, RECORD_BYTES_MAX, Record};
 use crate::swim::notice::NoticeError;
 use crate::swim::table::Group;
 use crate::swim::timers::Timer;
-use crate::swim::wire::{Versions, epoch_of, record_bytes, trailing_bytes};
+use crate::swim::wire::{Versions, bytes_of_omission, epoch_of, record_bytes, trailing_bytes};
 
 /// The reason why a command was rejected. The state is unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -272,8 +272,14 @@ impl Machine {
     fn append_singletons(&self, record: &mut Record) {
         // The first protocol version has no trailing bytes.
         if self.config.versions() != Versions::FIRST {
-            for candidacies in [self.candidacies.as_deref(), None] {
-                record.unknown = trailing_bytes(self.epoch_seen, candidacies);
+            let epoch = self.epoch_seen;
+            let longest_first = [
+                trailing_bytes(epoch, self.candidacies.as_deref()),
+                bytes_of_omission(epoch),
+                trailing_bytes(epoch, None),
+            ];
+            for trailing in longest_first {
+                record.unknown = trailing;
                 if record_bytes(record) <= RECORD_BYTES_MAX {
                     return;
                 }
@@ -509,7 +515,10 @@ mod tests {
         assert_eq!(published(&machine), Some(vec![candidacy]));
 
         machine.set_candidacies(Duration::ZERO, vec![candidacy; 128]);
-        assert_eq!(*machine.record().unknown, [7]);
+        assert_eq!(*machine.record().unknown, [7, 1]);
+        assert_eq!(published(&machine), None);
+        assert!(Candidacy::are_omitted(machine.record()));
+        assert!(!Candidacy::spares_holders(machine.record()));
     }
 
     #[test]

@@ -22,6 +22,7 @@
 //! A record omits the version range if its member reads only version 1. Members of version 1
 //! preserve and forward the version byte that other members add. They do the same with the epoch,
 //! which is the greatest singleton epoch that the record's member knows, and with the candidacies.
+//! If the candidacies do not fit, the record ends with a length of 1 in their place.
 //!
 //! Integers are little-endian, and varints are LEB128 of at most 10 bytes. Trailing bytes of
 //! updates and records are preserved and forwarded, so that the fields of a newer version survive a
@@ -42,7 +43,9 @@ pub use packet::{Body, Header, Packet, PacketWriter, Phase};
 pub use primitives::PacketError;
 pub(crate) use standing::Standing;
 pub use update::record_bytes;
-pub(crate) use update::{candidacies_of, epoch_of, spares_holders, trailing_bytes};
+pub(crate) use update::{
+    bytes_of_omission, candidacies_of, epoch_of, omits_candidacies, spares_holders, trailing_bytes,
+};
 pub use versions::Versions;
 
 /// The oldest version this build reads and writes.

@@ -28,6 +28,10 @@ const RECORD_HAS_STREAM_ADDR: u8 = 1;
 /// A flag in the byte that follows a record's candidacies. Release 0.1.6 has no such byte.
 const SPARES_HOLDERS: u8 = 1;
 
+/// Takes the place of candidacies that do not fit. It is the length of a list whose bytes are
+/// missing, so earlier releases find no list.
+const OMITTED: u8 = 1;
+
 /// Returns the encoded size of a record in bytes.
 pub fn record_bytes(record: &Record) -> usize {
     let mut out = Vec::with_capacity(RECORD_BYTES_MAX);
@@ -66,6 +70,19 @@ pub(crate) fn spares_holders(record: &Record) -> bool {
         trailing.u8()
     };
     flags().is_ok_and(|flags| flags & SPARES_HOLDERS != 0)
+}
+
+/// Returns whether the record has [`OMITTED`] in place of its candidacies.
+pub(crate) fn omits_candidacies(record: &Record) -> bool {
+    *record.unknown == *bytes_of_omission(epoch_of(record))
+}
+
+/// Encodes an epoch and [`OMITTED`] as the trailing bytes of a record.
+pub(crate) fn bytes_of_omission(epoch: u64) -> Box<[u8]> {
+    let mut bytes = Vec::new();
+    put_varint(&mut bytes, epoch);
+    bytes.push(OMITTED);
+    bytes.into()
 }
 
 /// Encodes an epoch and candidacies as the trailing bytes of a record.
