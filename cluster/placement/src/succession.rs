@@ -22,9 +22,14 @@ pub(crate) struct Succession {
 
 impl Succession {
     pub(crate) fn follow(node: &Arc<Node>, election: &SingletonElection) -> Self {
+        Self::of_name(node, election.name(), election.role())
+    }
+
+    /// Like [`follow`](Self::follow), for a node that has no election at the moment.
+    pub(crate) fn of_name(node: &Arc<Node>, name: &str, role: Option<&str>) -> Self {
         let is_stopping = Arc::new(AtomicBool::new(false));
-        let singleton = Candidacy::hash(election.name());
-        let role = election.role().map(str::to_owned);
+        let singleton = Candidacy::hash(name);
+        let role = role.map(str::to_owned);
 
         // The node owns this function.
         let weak = Arc::downgrade(node);
@@ -37,7 +42,7 @@ impl Succession {
             })
         };
         let groups = node.groups();
-        groups.hint_desertion(election.name(), Arc::new(is_deserted));
+        groups.hint_desertion(name, Arc::new(is_deserted));
         Self { is_stopping }
     }
 

@@ -59,6 +59,13 @@ impl SingletonOptions {
         self.right.is_some()
     }
 
+    /// Returns the configuration of the election.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn config(&self) -> &SingletonConfig {
+        &self.config
+    }
+
     /// Sets the TTL of the lease. The default is 4 seconds. It has no effect without a lease.
     ///
     /// Choose **at least four times the time that the work needs to stop**, because work that still

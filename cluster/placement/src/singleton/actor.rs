@@ -9,7 +9,10 @@ use std::{
     time::Duration,
 };
 
-use tokio::time::{sleep, timeout};
+use tokio::{
+    sync::Notify,
+    time::{sleep, timeout},
+};
 use treewarden_cluster::{
     ActorHandle, Node,
     groups::{GroupError, TOPIC_BYTES_MAX},
@@ -19,7 +22,7 @@ use treewarden_cluster::{
 use treewarden_runtime::{Actor, AddressState, Failure, Init, WeakActorRef};
 use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext};
 
-use super::{Deposed, OnExit, tree_child};
+use super::{Deposed, OnExit, presence::Presence, tree_child};
 
 /// How long a handover waits for the accepted calls.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -38,6 +41,10 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// The actor's state does not move: each holder builds a new actor. An actor that fails, also at its
 /// start, is restarted with a backoff from 100 ms to 10 s, and never stops the enclosing tree. If its
 /// first start on a holder fails, that node is no candidate during the backoff, so the next one tries.
+///
+/// A start has no time limit, unless you [configure](Self::configure_actor) a
+/// [`start_timeout`](Child::start_timeout). If the actor runs nowhere for 10 seconds beyond the
+/// margin, the health check `singleton/NAME` is degraded on each node whose start fails or hangs.
 ///
 /// The actor gets its name after it has started. In `started`, its own tell to that name is queued,
 /// and its own ask fails at once.
@@ -99,6 +106,7 @@ pub struct Singleton<M> {
     options: SingletonOptions,
     handle: ActorHandle<M>,
     actor: Box<dyn Fn(Term, OwnActor<M>) -> Child + Send + Sync>,
+    starts: Arc<Notify>,
 }
 
 /// The actor of one term, from its first start on. Its path cannot identify it, because several roots
@@ -107,7 +115,7 @@ type OwnActor<M> = Arc<OnceLock<WeakActorRef<M>>>;
 
 impl<M: RemoteMessage> Singleton<M> {
     /// Declares the singleton `name`, which is also its cluster-wide name. The child fails to start
-    /// unless the name has 1 to 200 bytes.
+    /// unless the name has 1 to 200 bytes, and differs from those of this node's other `Singleton`s.
     ///
     /// `factory` builds the actor when this node becomes the holder, and again at each restart.
     pub fn new<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
@@ -119,14 +127,18 @@ impl<M: RemoteMessage> Singleton<M> {
         let factory = Arc::new(factory);
         let groups = node.groups();
         let own_name: Arc<str> = name.into();
+        let starts = Arc::new(Notify::new());
+        let for_actor = starts.clone();
         let actor = move |term: Term, own_actor: OwnActor<M>| {
             let factory = factory.clone();
             let groups = groups.clone();
             let name = own_name.clone();
+            let starts = for_actor.clone();
             let child = Child::actor("actor", move |init: Init<M>| {
                 let myself = init.myself();
                 own_actor.get_or_init(|| myself.downgrade());
                 groups.expect_singleton(&name, &myself);
+                starts.notify_one();
                 factory(term)
             });
             child.backoff(backoff())
@@ -138,6 +150,7 @@ impl<M: RemoteMessage> Singleton<M> {
             options: SingletonConfig::default().into(),
             handle: node.groups().named(name),
             actor: Box::new(actor),
+            starts,
         }
     }
 
@@ -173,6 +186,7 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
             node,
             options,
             actor,
+            starts,
             ..
         } = singleton;
 
@@ -186,6 +200,18 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
             });
             return supervisor.child(refusal).into();
         }
+
+        let presence = Presence {
+            node: node.clone(),
+            name: name.clone(),
+            config: options.config().clone(),
+            starts,
+        };
+
+        // The candidate's ID is the singleton's name, which can be any text.
+        let presence = Child::task(format!("{name}.presence"), move |cx| {
+            presence.clone().run::<M>(cx)
+        });
 
         // The tree exits only if the actor's first start in a term fails. The cause may be this node.
         let on_exit = OnExit::Resign;
@@ -210,7 +236,10 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
             },
         );
 
-        supervisor.child(candidate.backoff(backoff())).into()
+        supervisor
+            .child(presence)
+            .child(candidate.backoff(backoff()))
+            .into()
     }
 }
 

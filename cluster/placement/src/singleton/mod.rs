@@ -1,6 +1,7 @@
 //! A cluster singleton as a supervised child. Its tree runs on one member at a time.
 
 mod actor;
+mod presence;
 
 use std::{
     convert::Infallible,

@@ -1,7 +1,7 @@
 //! What the singletons and keyed sets of this node tell its callers, so that these do not wait in
 //! vain. Each hint belongs to the name of a singleton or a keyed set, and replaces an earlier one.
 
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_base::{env::HashMap, sync::MutexExt};
 use treewarden_runtime::plumbing::guest;
@@ -16,9 +16,24 @@ type IsOwnKey = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 pub(crate) struct Hints {
     is_deserted: Mutex<HashMap<String, IsDeserted>>,
     is_own_key: Mutex<HashMap<String, IsOwnKey>>,
+    singletons: Mutex<HashMap<String, Weak<()>>>,
 }
 
 impl ClusterGroups {
+    /// Records that this node provides the singleton `name`, until the result is dropped. Returns
+    /// `None` if it already does.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn declare_singleton(&self, name: &str) -> Option<Arc<()>> {
+        let mut singletons = self.directory.hints.singletons.locked();
+        let declared = singletons.entry(name.to_owned()).or_default();
+        (declared.strong_count() == 0).then(|| {
+            let declaration = Arc::new(());
+            *declared = Arc::downgrade(&declaration);
+            declaration
+        })
+    }
+
     /// Makes calls that wait for a holder of `name` fail while `is_deserted` returns `true`.
     #[doc(hidden)]
     pub fn hint_desertion(&self, name: &str, is_deserted: IsDeserted) {

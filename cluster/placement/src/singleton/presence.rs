@@ -1,0 +1,105 @@
+//! [`Presence`], the part of a [`Singleton`](super::Singleton) that outlasts the restarts of its
+//! candidate. A candidate that waits in its backoff has no task and no election.
+
+use std::{
+    convert::Infallible,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use tokio::{
+    sync::Notify,
+    time::{Instant, sleep},
+};
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::{
+    Node, groups::ClusterRef, remote::RemoteMessage, singleton::SingletonConfig,
+};
+use treewarden_runtime::{AddressState, Failure, HealthProblem};
+use treewarden_supervisor::TaskContext;
+
+use crate::succession::Succession;
+
+/// How long the actor may be missing beyond the margin before that is reported.
+const GRACE: Duration = Duration::from_secs(10);
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+const REASON: &str = "the actor of the singleton does not start";
+const DETAIL: &str = "its start on this node fails or has not finished, and no other node runs it";
+
+/// The task that starts before the candidate, and stops after it.
+#[derive(Clone)]
+pub(super) struct Presence {
+    pub(super) node: Arc<Node>,
+    pub(super) name: Arc<str>,
+    pub(super) config: SingletonConfig,
+    /// Is notified whenever the actor begins to start on this node.
+    pub(super) starts: Arc<Notify>,
+}
+
+impl Presence {
+    pub(super) async fn run<M: RemoteMessage>(self, cx: TaskContext) -> Result<(), Failure> {
+        let name = &*self.name;
+        let Some(_declaration) = self.node.groups().declare_singleton(name) else {
+            let message = format!("this node already runs a `Singleton` with the name {name:?}");
+            return Err(Failure::msg(message));
+        };
+        let _steps_down = StepDownOnDrop(&self);
+        cx.ready();
+
+        tokio::select! {
+            biased;
+            () = cx.cancelled() => Ok(()),
+            never = self.report_failing_starts(Self::has_running_actor::<M>) => match never {},
+        }
+    }
+
+    /// Maintains the health check. The election cannot, because it counts a holder from the start
+    /// of its term.
+    async fn report_failing_starts(&self, has_running_actor: fn(&Self) -> bool) -> Infallible {
+        let is_reported = Arc::new(Mutex::new(false));
+        let weak = Arc::downgrade(&is_reported);
+        let component = format!("singleton/{}", self.name);
+        self.node.system().health().add(move || {
+            let is_reported = *weak.upgrade()?.locked();
+            let problem = || HealthProblem::degraded(&component, REASON).with_detail(DETAIL);
+            Some(Vec::from_iter(is_reported.then(problem)))
+        });
+
+        let tolerated = self.config.margin.saturating_add(GRACE);
+        loop {
+            self.starts.notified().await;
+            let began = Instant::now();
+            while !has_running_actor(self) && !self.node.is_leaving() {
+                let is_overdue = began.elapsed() >= tolerated;
+                if is_overdue && !std::mem::replace(&mut *is_reported.locked(), true) {
+                    tracing::warn!(singleton = &*self.name, cause = DETAIL, "{REASON}");
+                }
+                sleep(CHECK_INTERVAL).await;
+            }
+            *is_reported.locked() = false;
+        }
+    }
+
+    /// Returns whether the name has a holder that runs. Another node reports its own actor.
+    fn has_running_actor<M: RemoteMessage>(&self) -> bool {
+        match self.node.groups().find::<M>(&self.name) {
+            Some(ClusterRef::Local(actor)) => actor.state() == AddressState::Running,
+            Some(_) => true,
+            None => false,
+        }
+    }
+}
+
+/// Ends the calls that wait for this node, also if the singleton is stopped in its backoff or killed.
+struct StepDownOnDrop<'a>(&'a Presence);
+
+impl Drop for StepDownOnDrop<'_> {
+    fn drop(&mut self) {
+        let Presence {
+            node, name, config, ..
+        } = self.0;
+        Succession::of_name(node, name, config.role.as_deref()).step_down();
+    }
+}
