@@ -40,6 +40,9 @@ pub(super) const HOSTS: &str = "~hosts";
 /// The group of all placed children.
 pub(super) const PLACED: &str = "~placed";
 
+/// How long a host keeps stopping removed items before the waiting requests get their turn.
+const CLEANUP_TURN: Duration = Duration::from_secs(1);
+
 /// A request to a host.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Order {
@@ -298,7 +301,8 @@ impl Actor for HostActor {
         while self.orders.try_join_next().is_some() {}
 
         // Each request gets a task, so that it can time out while it waits for a slow start.
-        let books = enqueue(self.books.clone());
+        let shared = self.books.clone();
+        let books = enqueue(shared.clone());
         let starting = self.starting.clone();
         let deadline = cx.message().and_then(MessageContext::deadline);
         self.orders.spawn(reporting(async move {
@@ -338,13 +342,7 @@ impl Actor for HostActor {
                     });
                 }
                 Order::KeepOnly { items, term, reply } => {
-                    let mut books = books.await;
-                    if !has_expired() && books.admits(Some(term.clone())) {
-                        books.keep_only(&term.0, &items).await;
-                        reply.send(Ok(()));
-                    } else {
-                        reply.send(Err(Refusal::Outdated));
-                    }
+                    reply.send(keep_only(books, &shared, &items, &term, has_expired).await);
                 }
             }
         }));
@@ -393,6 +391,29 @@ async fn start_in_turn(
     let _under_way = StartGuard(starting);
     let has_expired = || deadline.is_some_and(|deadline| deadline <= Instant::now());
     books.start(start, has_expired).await
+}
+
+/// Stops the children of a controller that are not among its items. It takes turns with the other
+/// requests, so that slow cleanups do not hold back the items that replace them.
+///
+/// The controller repeats a request that has expired before all of them have stopped.
+async fn keep_only(
+    mut turn: Queued,
+    shared: &Arc<Mutex<Books>>,
+    items: &BTreeSet<String>,
+    term: &(String, u64),
+    has_expired: impl Fn() -> bool,
+) -> Result<(), Refusal> {
+    loop {
+        let mut books = turn.await;
+        if has_expired() || !books.admits(Some(term.clone())) {
+            return Err(Refusal::Outdated);
+        }
+        if books.stop_removed(&term.0, items).await {
+            return Ok(());
+        }
+        turn = enqueue(shared.clone());
+    }
 }
 
 /// Records the end of a start when dropped.
@@ -563,21 +584,25 @@ impl Books {
     }
 
     async fn stop_items(&mut self) {
-        let items = self.children.remove_items(|_, _| true);
+        let items = self.children.remove_items();
         if !items.is_empty() {
             tracing::warn!(
                 items = items.len(),
                 "this node is down or cut off, so it stops the items that a controller has placed on it"
             );
         }
-        self.terminate(items).await;
+
+        // An error means that the child has already exited.
+        let stops = items.iter().map(|item| self.tree.terminate_child(item.key));
+        join_all(stops).await;
     }
 
-    async fn keep_only(&mut self, controller: &str, items: &BTreeSet<String>) {
+    /// Stops removed items for one [turn](CLEANUP_TURN), and returns whether none is left.
+    async fn stop_removed(&mut self, controller: &str, items: &BTreeSet<String>) -> bool {
         let is_removed = |started_by: &str, id: &str| {
             is_same_controller(started_by, controller) && !items.contains(id)
         };
-        let removed = self.children.remove_items(is_removed);
+        let removed = self.children.ids_of_items(is_removed);
         if !removed.is_empty() {
             tracing::info!(
                 controller,
@@ -585,13 +610,15 @@ impl Books {
                 "this node stops the items that their controller no longer has"
             );
         }
-        self.terminate(removed).await;
-    }
 
-    async fn terminate(&mut self, items: Vec<Placed>) {
-        // An error means that the child has already exited.
-        let stops = items.iter().map(|item| self.tree.terminate_child(item.key));
-        join_all(stops).await;
+        let began = Instant::now();
+        for id in removed {
+            if began.elapsed() >= CLEANUP_TURN {
+                return false;
+            }
+            self.stop(&id).await;
+        }
+        true
     }
 
     async fn stop(&mut self, id: &str) -> bool {

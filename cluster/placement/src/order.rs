@@ -196,6 +196,7 @@ pub(super) async fn keep_only(
 ) {
     let host = host_of(node, there);
     loop {
+        let began = Instant::now();
         let order = |reply| Order::KeepOnly {
             items: items.clone(),
             term: term.clone(),
@@ -207,7 +208,8 @@ pub(super) async fn keep_only(
             Err(error @ RemoteAskError::TooLarge { .. }) => {
                 return tracing::warn!(%there, %error, "failed to send the names of the items to a host; removed items keep running there");
             }
-            Ok(Err(_)) | Err(_) => sleep(limit).await,
+            // A host interrupts its stops when the request times out, so no pause follows that.
+            Ok(Err(_)) | Err(_) => sleep(limit.saturating_sub(began.elapsed())).await,
         }
     }
 }

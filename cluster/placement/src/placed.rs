@@ -38,14 +38,20 @@ impl PlacedChildren {
         self.by_id.remove(id)
     }
 
-    /// Removes the children that controllers have started, if `is_meant` returns `true` for the
-    /// controller and the ID.
-    pub(super) fn remove_items(&mut self, is_meant: impl Fn(&str, &str) -> bool) -> Vec<Placed> {
-        let items = self.by_id.extract_if(|id, child| {
+    /// Removes the children that controllers have started.
+    pub(super) fn remove_items(&mut self) -> Vec<Placed> {
+        let items = self.by_id.extract_if(|_, child| child.controller.is_some());
+        items.map(|(_, child)| child).collect()
+    }
+
+    /// Returns the IDs of the children that controllers have started, if `is_meant` returns `true`
+    /// for the controller and the ID.
+    pub(super) fn ids_of_items(&self, is_meant: impl Fn(&str, &str) -> bool) -> Vec<String> {
+        let items = self.by_id.iter().filter(|(id, child)| {
             let controller = child.controller.as_ref();
             controller.is_some_and(|controller| is_meant(controller, id))
         });
-        items.map(|(_, child)| child).collect()
+        items.map(|(id, _)| id.clone()).collect()
     }
 
     fn sweep(&mut self) {
