@@ -22,14 +22,19 @@ use treewarden_supervisor::{Child, TaskContext};
 use super::{
     arguments::Arguments,
     host::{HOSTS, Start},
+    log_limit::LogLimit,
     order::{keep_only, order_until_known, stop_in_term},
     plan::{Command, Pace, Planner, Site, Standing, Wanted},
     replicas::Replicas,
+    shortage::Shortage,
     terms::{ORDER_TIME_MAX, coordinator_term},
 };
 
 /// The maximum interval between two planning passes.
 const LOOK_AT_LEAST: Duration = Duration::from_secs(1);
+
+/// The length of a period of the log's limit.
+const SUMMARY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// An actor that should run on one or more nodes.
 #[derive(Clone, Debug)]
@@ -180,7 +185,7 @@ async fn serve(
     loop {
         let controlling = async {
             match &term {
-                Some(term) => keep(&node, &config.pace, &items, term).await,
+                Some(term) => keep(&node, &name, &config.pace, &items, term).await,
                 None => std::future::pending().await,
             }
         };
@@ -212,7 +217,7 @@ async fn serve(
 /// Runs the controller for one term, until the node stops.
 ///
 /// `term` is the name of the controller and its epoch.
-async fn keep(node: &Arc<Node>, pace: &Pace, items: &[Item], term: &(String, u64)) {
+async fn keep(node: &Arc<Node>, name: &str, pace: &Pace, items: &[Item], term: &(String, u64)) {
     tracing::info!(
         keeper = term.0,
         epoch = term.1,
@@ -223,8 +228,12 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &[Item], term: &(String, u64
         name: item.name.clone(),
         replicas: item.replicas,
     });
-    let mut planner = Planner::new(wanted.collect(), pace.clone());
+    let wanted: Vec<_> = wanted.collect();
+    let mut shortage = Shortage::new(node.system(), name, &wanted, pace.settling);
+    let mut planner = Planner::new(wanted, pace.clone());
     let began = Instant::now();
+    let log = Arc::new(LogLimit::default());
+    let mut summarized_at = began;
     let groups = node.groups();
 
     let by_name: BTreeMap<_, _> = items.iter().map(|item| (&*item.name, item)).collect();
@@ -246,6 +255,18 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &[Item], term: &(String, u64
             planner.ended(began.elapsed(), &command, succeeded);
         }
 
+        shortage.check(began.elapsed(), &replicas);
+        if summarized_at.elapsed() >= SUMMARY_INTERVAL {
+            summarized_at = Instant::now();
+            for (event, omitted) in log.take_omitted() {
+                tracing::warn!(
+                    keeper = name,
+                    omitted,
+                    "further lines were omitted: {event}"
+                );
+            }
+        }
+
         // An earlier controller may have had further items, whose groups this one does not know.
         cleanups.retain(|there, _| sites.iter().any(|site| site.node == *there));
         for site in &sites {
@@ -259,8 +280,9 @@ async fn keep(node: &Arc<Node>, pace: &Pace, items: &[Item], term: &(String, u64
             let item = by_name[command.item()].clone();
             let within = pace.started_within;
             let term = term.clone();
+            let log = log.clone();
             orders.spawn(async move {
-                let succeeded = carry_out(&node, &item, term, within, &command).await;
+                let succeeded = carry_out(&node, &item, term, within, &command, &log).await;
                 (command, succeeded)
             });
         }
@@ -334,6 +356,7 @@ async fn carry_out(
     term: (String, u64),
     started_within: Duration,
     command: &Command,
+    log: &LogLimit,
 ) -> bool {
     match command {
         Command::Start { node: there, .. } => {
@@ -352,7 +375,9 @@ async fn carry_out(
             match &started {
                 Ok(address) => tracing::info!(item = item.name, %address, "placed"),
                 Err(error) => {
-                    tracing::warn!(item = item.name, %there, %error, "failed to place an item; it will be retried on this or another node");
+                    if log.admits("failed to place an item") {
+                        tracing::warn!(item = item.name, %there, %error, "failed to place an item; it will be retried on this or another node");
+                    }
                 }
             }
             started.is_ok()
@@ -366,11 +391,15 @@ async fn carry_out(
                     true
                 }
                 Ok(Err(refusal)) => {
-                    tracing::warn!(item, %there, %refusal, "failed to remove a replica; it will be retried if it is still surplus");
+                    if log.admits("failed to remove a replica") {
+                        tracing::warn!(item, %there, %refusal, "failed to remove a replica; it will be retried if it is still surplus");
+                    }
                     false
                 }
                 Err(error) => {
-                    tracing::warn!(item, %there, %error, "a replica may not have been removed; it will be retried if it is still surplus");
+                    if log.admits("a replica may not have been removed") {
+                        tracing::warn!(item, %there, %error, "a replica may not have been removed; it will be retried if it is still surplus");
+                    }
                     false
                 }
             }

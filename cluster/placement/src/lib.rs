@@ -55,12 +55,14 @@ mod host_tests;
 mod keeper;
 pub mod keyed;
 mod kinds;
+mod log_limit;
 mod order;
 mod placed;
 mod plan;
 #[cfg(test)]
 mod plan_tests;
 mod replicas;
+mod shortage;
 pub mod singleton;
 mod starts;
 mod succession;

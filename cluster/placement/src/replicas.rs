@@ -39,6 +39,11 @@ impl Replicas {
         &self.placed
     }
 
+    /// Returns the number of an item's replicas as of the last [`refresh`](Self::refresh).
+    pub(super) fn count(&self, item: &str) -> usize {
+        self.nodes.get(item).map_or(0, Vec::len)
+    }
+
     /// Waits for a change of an item or a host. Returns `None` when the node has stopped. Cancel safe.
     pub(super) async fn changed(&mut self) -> Option<()> {
         loop {

@@ -34,8 +34,8 @@ use super::{
     actors::{Actors, Spawner},
     predecessors::Predecessors,
     protocol::Order,
-    reports::log_limited,
 };
+use crate::log_limit::log_limited;
 
 /// How often a handover checks its progress.
 pub(super) const CHECK_INTERVAL: Duration = Duration::from_millis(10);

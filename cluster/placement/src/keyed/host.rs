@@ -123,7 +123,7 @@ pub(super) async fn serve<M: RemoteMessage>(
 
     host.hand_over(&election).await;
     election.resign();
-    settings.log.summarize(name);
+    reports::summarize(&settings);
 
     // If the node has stopped, the enclosing tree may still have other work.
     cx.cancelled().await;

@@ -21,10 +21,8 @@ use treewarden_cluster::{Node, remote::RemoteMessage, singleton::SingletonConfig
 use treewarden_runtime::{Actor, Failure, Mailbox};
 use treewarden_supervisor::{Child, Shutdown, Supervisor};
 
-use self::{
-    actors::{BeforeStart, Spawner},
-    reports::LogLimit,
-};
+use self::actors::{BeforeStart, Spawner};
+use crate::log_limit::LogLimit;
 
 /// The names of the buckets add a prefix and a number to this.
 const NAME_BYTES_MAX: usize = 128;

@@ -1,7 +1,7 @@
 //! What a host tells operators: its health check, and the limit of its log.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeSet,
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -18,44 +18,10 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// A bucket is reported after this many checks in a row, which outlast a move and a usual failover.
 const CHECKS_TOLERATED: u32 = 5;
 
-/// Each kind of event gets this many lines in this many checks.
-const LINES_MAX: u64 = 3;
+/// The length of a period of the log's limit.
 const CHECKS_PER_SUMMARY: u64 = 10;
 
 const REASON: &str = "buckets of keys have no reachable host";
-
-/// Limits the lines for each kind of event, because one cause can affect all keys at once.
-#[derive(Default)]
-pub(super) struct LogLimit(Mutex<BTreeMap<&'static str, u64>>);
-
-impl LogLimit {
-    /// Counts an event, and returns whether it may be logged.
-    pub(super) fn admits(&self, event: &'static str) -> bool {
-        let mut counts = self.0.locked();
-        let count = counts.entry(event).or_default();
-        *count += 1;
-        *count <= LINES_MAX
-    }
-
-    /// Logs how many lines were omitted, and begins the next period.
-    pub(super) fn summarize(&self, keyed: &str) {
-        let counts = std::mem::take(&mut *self.0.locked());
-        for (event, count) in counts.into_iter().filter(|(_, count)| *count > LINES_MAX) {
-            let omitted = count - LINES_MAX;
-            tracing::warn!(keyed, omitted, "further lines were omitted: {event}");
-        }
-    }
-}
-
-/// Logs an event within the [`LogLimit`] of these settings.
-macro_rules! log_limited {
-    ($settings:expr, $level:ident, $event:literal, $($fields:tt)+) => {
-        if $settings.log.admits($event) {
-            tracing::$level!($($fields)+, $event);
-        }
-    };
-}
-pub(super) use log_limited;
 
 /// Maintains the health check, and summarizes the log. Never returns.
 pub(super) async fn run(settings: &Settings) {
@@ -78,8 +44,16 @@ pub(super) async fn run(settings: &Settings) {
             tracing::warn!(keyed, cause, "{REASON}");
         }
         if check.is_multiple_of(CHECKS_PER_SUMMARY) {
-            settings.log.summarize(keyed);
+            summarize(settings);
         }
+    }
+}
+
+/// Logs how many lines were omitted, and begins the next period.
+pub(super) fn summarize(settings: &Settings) {
+    let keyed = &*settings.name;
+    for (event, omitted) in settings.log.take_omitted() {
+        tracing::warn!(keyed, omitted, "further lines were omitted: {event}");
     }
 }
 

@@ -27,8 +27,12 @@ use treewarden_runtime::{
     plumbing::guest,
 };
 
-use self::{deliveries::Backlog, progress::Progress};
-use super::{Settings, predecessors::Predecessors, reports::log_limited};
+use self::{
+    deliveries::Backlog,
+    progress::{Outcome, Progress},
+};
+use super::{Settings, predecessors::Predecessors};
+use crate::log_limit::log_limited;
 
 /// After this many failed starts in a row, the queued messages become dead letters. An exit without
 /// [`Progress`] counts as a failed start.
@@ -192,22 +196,28 @@ impl<M: Send + 'static> Actors<M> {
         entry.phase = Phase::Exited;
 
         let queued = entry.host.queue_depth();
+        let load = entry.host.mailbox_load();
+        let is_full = load.len >= load.capacity || load.senders_waiting > 0;
         let handled = entry.host.handled();
         let has_stashed = entry.actor.has_stashed();
-        let has_progressed = entry.progress.note_exit(handled, queued, has_stashed);
-        if !has_started {
-            self.back_off(key, entry, has_timed_out);
-        } else if has_progressed {
-            entry.failed_starts = 0;
-        } else {
-            log_limited!(
-                self.settings,
-                warn,
-                "an actor exited without handling a call, which counts as a failed start",
-                path = &*self.path_of(key)
-            );
-            let is_last_attempt = false;
-            self.back_off(key, entry, is_last_attempt);
+        match entry
+            .progress
+            .note_exit(handled, queued, is_full, has_stashed)
+        {
+            _ if !has_started => self.back_off(key, entry, has_timed_out),
+            Outcome::Progressed => entry.failed_starts = 0,
+            // The pause keeps an actor that refills its own mailbox from spinning.
+            Outcome::Unclear => self.delay_start(key, entry, START_BACKOFF),
+            Outcome::Stalled => {
+                log_limited!(
+                    self.settings,
+                    warn,
+                    "an actor exited without handling a call, which counts as a failed start",
+                    path = &*self.path_of(key)
+                );
+                let is_last_attempt = false;
+                self.back_off(key, entry, is_last_attempt);
+            }
         }
         state.settle(key);
     }
@@ -288,7 +298,6 @@ impl<M: Send + 'static> Actors<M> {
     /// Delays the next start. After the last attempt, it discards the messages that wait for it.
     fn back_off(self: &Arc<Self>, key: &Arc<str>, entry: &mut Entry<M>, is_last_attempt: bool) {
         entry.failed_starts += 1;
-        entry.phase = Phase::Backoff;
         let mut delay = backoff::grown(START_BACKOFF, Duration::MAX, 2.0, entry.failed_starts);
         if entry.failed_starts == START_ATTEMPTS_MAX || is_last_attempt {
             entry.host.discard_queue(DeadLetterReason::Stopped);
@@ -296,7 +305,11 @@ impl<M: Send + 'static> Actors<M> {
             entry.failed_starts = 1;
             delay = START_BACKOFF;
         }
+        self.delay_start(key, entry, delay);
+    }
 
+    fn delay_start(self: &Arc<Self>, key: &Arc<str>, entry: &mut Entry<M>, delay: Duration) {
+        entry.phase = Phase::Backoff;
         let actors = self.clone();
         let key = key.clone();
         task::detach(async move {

@@ -4,6 +4,15 @@
 //! `started`, or that sends itself a message there and exits because of that message. The same
 //! applies to one that keeps its stash, and stashes the same messages again before each exit.
 
+/// The result of one incarnation.
+pub(super) enum Outcome {
+    Progressed,
+    /// It has handled messages, but the mailbox is full again. Callers or the actor itself may
+    /// have refilled it.
+    Unclear,
+    Stalled,
+}
+
 /// What the incarnations of one address have handled.
 #[derive(Default)]
 pub(super) struct Progress {
@@ -28,9 +37,14 @@ impl Progress {
         }
     }
 
-    /// Records an exit, and returns whether the incarnation has made progress. `handled` counts the
-    /// messages of all incarnations.
-    pub(super) fn note_exit(&mut self, handled: u64, queued: usize, has_stashed: bool) -> bool {
+    /// Records an exit. `handled` counts the messages of all incarnations.
+    pub(super) fn note_exit(
+        &mut self,
+        handled: u64,
+        queued: usize,
+        is_full: bool,
+        has_stashed: bool,
+    ) -> Outcome {
         let queued = queued + usize::from(has_stashed);
         let newly_handled = handled - std::mem::replace(&mut self.handled, handled);
         let inherited = std::mem::replace(&mut self.inherited, queued);
@@ -45,6 +59,14 @@ impl Progress {
 
         // Calls through the actor's own reference are not noted, but working them off shows here.
         let has_shortened_queue = newly_handled > 0 && queued < inherited;
-        queued == 0 || has_shortened_queue || got_closer_to_a_call || has_handled_all
+
+        if queued == 0 || has_shortened_queue || got_closer_to_a_call || has_handled_all {
+            Outcome::Progressed
+        } else if is_full && newly_handled > 0 && !has_stashed {
+            // Further calls could not lengthen a full queue, so they would never show.
+            Outcome::Unclear
+        } else {
+            Outcome::Stalled
+        }
     }
 }
