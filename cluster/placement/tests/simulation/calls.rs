@@ -7,10 +7,11 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::{ActorHandle, remote::RemoteMessage};
+use treewarden_cluster::ActorHandle;
+use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
 use treewarden_placement::singleton::Singleton;
 use treewarden_runtime::{Actor, Context, Failure, Reply};
-use treewarden_supervisor::Child;
+use treewarden_supervisor::{Child, Supervisor};
 use treewarden_test_support::seeds::for_seeds;
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
@@ -411,4 +412,130 @@ fn singleton_starts_only_with_a_name_that_can_be_called() {
             }
         });
     }
+}
+
+/// Keeps the replies of its asks, and fails at a tell.
+#[derive(Clone, Default)]
+struct Hoarder(Arc<Mutex<Vec<Reply<usize>>>>);
+
+impl Actor for Hoarder {
+    type Msg = Record;
+    type Error = Failure;
+
+    async fn handle(&mut self, record: Record, _: &mut Context<Self>) -> Result<(), Failure> {
+        let reply = record.reply.ok_or(Failure::msg("no reply"))?;
+        self.0.locked().push(reply);
+        Ok(())
+    }
+}
+
+fn request(reply: Reply<usize>) -> Record {
+    Record {
+        number: 0,
+        reply: Some(reply),
+    }
+}
+
+fn one_node() -> Cluster {
+    let mut cluster = Cluster::new(1, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster
+}
+
+#[test]
+fn local_ask_by_name_is_abandoned_after_its_timeout() {
+    one_node().on(0, async |program| {
+        let hoarder = Hoarder::default();
+        let groups = program.node.groups();
+        let actor = program.node.system().spawn(hoarder.clone());
+        groups.register("desk", &actor).unwrap();
+
+        let name = groups.named("desk");
+        let is_abandoned_after = async |time| {
+            sleep(time).await;
+            hoarder.0.locked()[0].is_abandoned()
+        };
+        let (_, early, late) = tokio::join!(
+            name.ask(request).timeout(2 * SECOND),
+            is_abandoned_after(SECOND),
+            is_abandoned_after(3 * SECOND),
+        );
+        assert_eq!([early, late], [false, true]);
+    });
+}
+
+#[test]
+fn singleton_is_degraded_while_its_actor_does_not_start() {
+    for (hangs, has_run) in [(false, false), (true, false), (false, true), (true, true)] {
+        let mut cluster = one_node();
+        let is_broken = Arc::new(AtomicBool::new(!has_run));
+        let for_factory = is_broken.clone();
+        let factory = move |_term| {
+            let is_broken = for_factory.clone();
+            async move {
+                while is_broken.load(Ordering::Relaxed) {
+                    if !hangs {
+                        return Err(Failure::msg("no database"));
+                    }
+                    sleep(SECOND).await;
+                }
+                Ok(Hoarder::default())
+            }
+        };
+        let handle = cluster.on(0, async move |program| {
+            let singleton = Singleton::new("loader", &program.node, factory);
+            let handle = singleton.handle();
+            program.tree.start_child(singleton).await.unwrap();
+            handle
+        });
+        let problems_after = |cluster: &mut Cluster, time| {
+            cluster.run_for(time);
+            cluster.problems(0, "singleton/loader").len()
+        };
+        assert_eq!(problems_after(&mut cluster, 5 * SECOND), 0);
+
+        is_broken.store(true, Ordering::Relaxed);
+        if has_run {
+            cluster.on(0, async move |_| tell(&handle, 0).await);
+        }
+        assert_eq!(problems_after(&mut cluster, 20 * SECOND), 1);
+
+        is_broken.store(false, Ordering::Relaxed);
+        assert_eq!(problems_after(&mut cluster, 20 * SECOND), 0);
+    }
+}
+
+#[test]
+fn call_fails_at_once_after_a_stop_during_the_backoff() {
+    one_node().on(0, async |program| {
+        let factory = |_term| std::future::ready(Err::<Hoarder, _>(Failure::msg("no database")));
+        let singleton = Singleton::new("loader", &program.node, factory);
+        let handle = singleton.handle();
+        program.tree.start_child(singleton).await.unwrap();
+        sleep(45 * SECOND).await;
+        program.tree.terminate_child("loader").await.unwrap();
+
+        let began = now();
+        let answer = handle.ask(request).await;
+        assert!(matches!(answer, Err(RemoteAskError::NoReceiver { .. })));
+        assert!(now() - began < SECOND);
+    });
+}
+
+#[test]
+fn second_singleton_with_the_same_name_fails_its_start() {
+    one_node().on(0, async |program| {
+        let start_below = async |parent: &str| {
+            let factory = |_term| std::future::ready(Ok(Hoarder::default()));
+            let singleton = Singleton::new("loader", &program.node, factory);
+            let parent = Supervisor::one_for_one(parent).child(singleton);
+            program.tree.start_child(parent).await.map(drop)
+        };
+        start_below("first").await.unwrap();
+        let error = start_below("second").await.unwrap_err();
+        assert!(format!("{error:?}").contains("already runs"), "{error:?}");
+
+        program.tree.terminate_child("first").await.unwrap();
+        start_below("third").await.unwrap();
+    });
 }

@@ -73,6 +73,7 @@ pub(super) struct Cluster {
     pub(super) preset: Preset,
     pub(super) members_min: Option<usize>,
     pub(super) publishes_candidacies: bool,
+    pub(super) leave_linger: Option<Duration>,
     /// Whether the next node starts without seeds, and so founds the cluster.
     pub(super) founds: bool,
     network: Arc<Network>,
@@ -99,6 +100,7 @@ impl Cluster {
             preset: Preset::Lan,
             members_min: None,
             publishes_candidacies: true,
+            leave_linger: None,
             founds: false,
             addresses: (0..machines).map(address).collect(),
             members: (0..machines).map(|_| None).collect(),
@@ -211,6 +213,15 @@ impl Cluster {
         process.block_on(async { read(self.program(machine)) })
     }
 
+    /// Returns the health problems that a machine reports for a component.
+    pub(super) fn problems(&self, machine: usize, component: &str) -> Vec<String> {
+        let problems = self.inspect(machine, |program| program.node.system().health().read());
+        let problems = problems
+            .iter()
+            .filter(|problem| &*problem.component == component);
+        problems.map(|problem| format!("{problem:?}")).collect()
+    }
+
     // Operations and faults.
 
     pub(super) fn start(&mut self, machine: usize, kind: Kind) {
@@ -228,6 +239,12 @@ impl Cluster {
             .plaintext_links_on_loopback();
         if let Some(members) = self.members_min {
             config = config.members_min(members);
+        }
+        if let Some(leave_linger) = self.leave_linger {
+            config = config.membership(Config {
+                leave_linger,
+                ..Config::default()
+            });
         }
         if !self.publishes_candidacies {
             config = config.membership(Config {

@@ -131,3 +131,32 @@ fn new_node_gets_entries_that_exceed_the_message_limit() {
         assert_eq!(names(&cluster, 2), 500, "{removals} removals");
     }
 }
+
+#[test]
+fn name_that_outlasts_a_rejoin_is_not_lost_to_a_later_claim() {
+    let register = |cluster: &Cluster, machine| {
+        cluster.inspect(machine, |program| {
+            let actor = program.node.system().spawn(Worker(program.journal.clone()));
+            program.node.groups().register("desk", &actor).unwrap();
+        });
+    };
+    let mut cluster = Cluster::new(1, 4, Duration::ZERO);
+    (0..3).for_each(|machine| cluster.start(machine, Kind::Plain));
+    register(&cluster, 2);
+    cluster.run_for(3 * SECOND);
+
+    let node = cluster.program(2).node.clone();
+    let old_boot = node.id();
+    cluster.pause(2, 60 * SECOND);
+    cluster.run_until("the rejoin", |_| node.id() != old_boot);
+    cluster.run_for(5 * SECOND);
+
+    // The new node does not know the name yet.
+    cluster.start(3, Kind::Plain);
+    register(&cluster, 3);
+    cluster.run_for(5 * SECOND);
+    for machine in 0..4 {
+        let holder = cluster.program(machine).node.groups().whereis("desk");
+        assert_eq!(holder.unwrap().address.node, node.id());
+    }
+}

@@ -101,3 +101,18 @@ fn lease_is_requested_again_after_its_provider_has_panicked() {
     });
     assert!(matches!(command, Some(SingletonCommand::Begin(_))));
 }
+
+#[test]
+fn holder_whose_list_does_not_fit_is_not_reported_as_missing() {
+    let mut cluster = Cluster::new(1, 3, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.run_for(SECOND);
+    cluster.start(1, Kind::Candidate);
+    cluster.run_until("the first term", |cluster| cluster.holder() == Some(1));
+    let _elections = add_elections(&mut cluster, 130);
+
+    cluster.start(2, Kind::Candidate);
+    cluster.run_for(20 * SECOND);
+    assert_eq!(cluster.holder(), Some(1));
+    assert_eq!(cluster.problems(2, "singleton/leader"), [""; 0]);
+}

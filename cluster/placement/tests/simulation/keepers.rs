@@ -15,6 +15,7 @@ use treewarden_test_support::lease_server::Server;
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::Job;
+use super::warnings::Warnings;
 
 const KIND: &str = "scripted";
 
@@ -271,4 +272,56 @@ fn keeper_that_has_become_exclusive_stops_its_removed_items() {
     });
     service.cluster.run_for(20 * SECOND);
     assert_eq!(["x", "y"].map(|name| service.replicas(name)), [1, 0]);
+}
+
+#[test]
+fn renamed_items_start_before_all_old_ones_have_stopped() {
+    let script = Script {
+        cleanup: 4 * SECOND,
+        ..Script::default()
+    };
+    let names = |version: u32| (0..20).map(move |number| format!("v{version}-{number}"));
+    let items = |version| names(version).map(|name| script.item(name)).collect();
+    let replicas = |service: &Service, version| -> usize {
+        names(version).map(|name| service.replicas(&name)).sum()
+    };
+    let mut service = Service::start(1, &[0]);
+    service.add_keeper(items(1));
+    service.cluster.run_for(10 * SECOND);
+
+    service.cluster.on(0, async |program| {
+        program.tree.terminate_child("keeper").await.unwrap();
+        program.tree.delete_child("keeper").await.unwrap();
+    });
+    service.add_keeper(items(2));
+    service.cluster.run_for(20 * SECOND);
+    assert_eq!(replicas(&service, 2), 20);
+
+    service.cluster.run_for(70 * SECOND);
+    assert_eq!(replicas(&service, 1), 0);
+}
+
+#[test]
+fn items_that_cannot_be_placed_are_reported_in_few_lines() {
+    let warnings = Warnings::collect();
+    let unknown = |number: u32| Item::new(number.to_string(), "typo", &()).unwrap();
+    let mut service = Service::start(1, &[0]);
+    service.add_keeper((0..100).map(unknown).collect());
+    service.cluster.run_for(20 * SECOND);
+
+    let lines = warnings.with("failed to place").len();
+    assert!((1..=8).contains(&lines), "{lines}");
+    let problems = service.cluster.problems(0, "keeper/keeper");
+    assert!(problems[0].contains("100 of 100"), "{problems:?}");
+}
+
+#[test]
+fn keeper_is_degraded_until_its_missing_replica_runs() {
+    let mut service = Service::start(2, &[0]);
+    service.add_keeper(vec![Script::default().item("x").replicas(2)]);
+    service.cluster.run_for(20 * SECOND);
+    assert_eq!(service.cluster.problems(0, "keeper/keeper").len(), 1);
+
+    service.add_host(1);
+    assert_eq!(service.cluster.problems(0, "keeper/keeper"), [""; 0]);
 }

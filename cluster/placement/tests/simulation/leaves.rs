@@ -8,9 +8,10 @@ use tokio::time::{sleep, timeout};
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::{Lane, LinkCount, RemoteRef, RemoteTellError};
 
-use super::cluster::{Cluster, Kind, SECOND, past_deadline};
+use super::cluster::{Cluster, Kind, SECOND, Stop, past_deadline};
 use super::program::{Job, Program, WORKERS, Worker};
 use super::routes::three_nodes;
+use super::warnings::Warnings;
 
 /// Returns the reference with which `caller` reaches the worker of `host`.
 fn worker(cluster: &Cluster, caller: usize, host: usize) -> RemoteRef<Job> {
@@ -258,4 +259,16 @@ fn stop_waits_for_tells_after_a_reset_of_other_connections() {
         cluster.join(stopping);
         cluster.until_counted(BACKLOG);
     }
+}
+
+#[test]
+fn shutdown_that_cuts_a_long_linger_short_logs_no_timeout() {
+    let warnings = Warnings::collect();
+    let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+    cluster.leave_linger = Some(15 * SECOND);
+    (0..2).for_each(|machine| cluster.start(machine, Kind::Plain));
+    cluster.run_for(3 * SECOND);
+
+    cluster.stop(1, Stop::TreeFirst);
+    assert_eq!(warnings.with("timed out"), [""; 0]);
 }

@@ -19,6 +19,7 @@
 //! | `hosts` | Hosts and keepers through shutdowns and deploys, and with many items |
 //! | `keepers` | Keepers whose items are slow to start or stop, or fail |
 //! | `rooms` | Items that a keeper places, for those tests |
+//! | `warnings` | The log of the simulated processes |
 //! | `ledger` | Random calls over every route, and the rules for how each of them ends |
 //!
 //! The network is that of the simulation of `App`. It is included by path, so that these tests do
@@ -48,6 +49,7 @@ mod scale;
 #[path = "../../../../app/src/testkit/simulation/socket.rs"]
 mod socket;
 mod topics;
+mod warnings;
 
 mod trace {
     /// The network reports each packet here. These tests have no use for that.

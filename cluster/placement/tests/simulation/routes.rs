@@ -11,7 +11,7 @@ use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
 use treewarden_placement::singleton::Singleton;
 use treewarden_runtime::Routing;
-use treewarden_supervisor::{Child, Supervisor};
+use treewarden_supervisor::{Backoff, Child, Supervisor};
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::{Job, LEADER, WORKERS, WhichTerm, Worker};
@@ -250,4 +250,36 @@ fn singleton_names_its_own_actor_beside_a_root_with_its_name() {
         counter.tell(Job::Count).await.unwrap();
     });
     cluster.until_counted(1);
+}
+
+#[test]
+fn calls_wait_for_an_actor_that_restarts_after_a_drain() {
+    let mut cluster = three_idle_nodes();
+    cluster.on(1, async |program| {
+        let journal = program.journal;
+        let child = Child::actor("desk", move |_| ready(Ok(Worker(journal.clone()))));
+        let child = child.backoff(Backoff::exponential(5 * SECOND, 5 * SECOND));
+        let started = program.tree.start_child(child).await.unwrap();
+        let worker = started.actor::<Job>().unwrap();
+        program.node.groups().register("desk", &worker).unwrap();
+        program.node.groups().join("desks", &worker).unwrap();
+        worker.drain();
+    });
+    cluster.run_for(SECOND / 4);
+
+    cluster.on(0, async |program| {
+        let groups = program.node.groups();
+        let router = groups.router("desks", Routing::RoundRobin);
+        router.tell(Job::Count).await.unwrap();
+        groups.named("desk").tell(Job::Count).await.unwrap();
+    });
+    cluster.until_counted(2);
+}
+
+#[test]
+fn first_scrape_has_the_current_gossip_counters() {
+    let cluster = three_idle_nodes();
+    let metrics = cluster.inspect(0, |program| program.node.system().metrics().read());
+    let gossip = metrics.iter().find(|family| family.name == "gossip_total");
+    assert!(gossip.unwrap().samples[0].value > 0.0);
 }

@@ -468,3 +468,38 @@ fn failures_lose_no_tell_that_came_through_the_actors_own_reference() {
         assert_eq!(game.notes("a").len(), 600, "{pause:?}");
     }
 }
+
+#[test]
+fn failures_lose_no_tell_of_a_mailbox_that_stays_full() {
+    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(4)));
+    game.on(0, async |rooms| {
+        let room = rooms.of("a").ask(Msg::Myself).await.unwrap();
+        for number in 0..60 {
+            assert!(room.tell(Msg::Work(MILLISECOND, number)).await.is_ok());
+            assert!(room.tell(Msg::CrashAfter(MILLISECOND)).await.is_ok());
+        }
+        sleep(SECOND).await;
+    });
+    assert_eq!(game.notes("a"), Vec::from_iter(0..60));
+}
+
+#[test]
+fn wait_for_a_host_does_not_prolong_an_ask_that_has_timed_out() {
+    for host in [0, 1] {
+        let mut game = Game::new(2);
+        game.configure = |keyed| keyed.idle_timeout(200 * MILLISECOND);
+        (0..2).for_each(|machine| game.cluster.start(machine, Kind::Plain));
+        let room = game.rooms(0).of("a");
+        let asking = game.cluster.spawn(0, async move {
+            let ask = room.ask(|reply| Msg::Defer(600 * SECOND, reply));
+            ask.timeout(12 * SECOND).await
+        });
+        game.cluster.run_for(5 * SECOND);
+        game.add_rooms(host);
+
+        assert!(game.cluster.join(asking).is_err());
+        assert_eq!(game.starts("a"), 1);
+        game.cluster.run_for(SECOND);
+        assert_eq!(game.gauge(host, "keyed_actors"), 0, "host {host}");
+    }
+}

@@ -76,6 +76,7 @@ enum Msg {
     Stop,
     Drain,
     Crash,
+    CrashAfter(Duration),
 }
 
 impl RemoteMessage for Msg {
@@ -199,6 +200,10 @@ impl Actor for Room {
             Msg::Stop => cx.stop(),
             Msg::Drain => cx.drain(),
             Msg::Crash => return Err(Failure::msg("asked to crash")),
+            Msg::CrashAfter(time) => {
+                sleep(time).await;
+                return Err(Failure::msg("asked to crash"));
+            }
         }
         Ok(())
     }
