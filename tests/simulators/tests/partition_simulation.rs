@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use treewarden_cluster::membership::{Machine, Rng, State};
 use treewarden_cluster::partition::{
-    DownAfter, DownAll, KeepOldest, PartitionPolicy, StaticQuorum,
+    DownAfter, DownAll, KeepMajority, KeepOldest, PartitionPolicy, StaticQuorum,
 };
 use treewarden_test_simulators::sim::formed::{Policy, formed_under, run_for, run_until_true};
 use treewarden_test_simulators::sim::{Fault, Scenario, World, keep_majority};
@@ -21,6 +21,10 @@ const SETTLING: Duration = Duration::from_secs(20);
 
 fn static_quorum(stable_after: Duration, nodes: usize) -> Box<dyn PartitionPolicy> {
     Box::new(StaticQuorum::new(nodes / 2 + 1, stable_after))
+}
+
+fn keep_oldest(stable_after: Duration, _nodes: usize) -> Box<dyn PartitionPolicy> {
+    Box::new(KeepOldest::new(stable_after))
 }
 
 /// Returns the number of histories, and the first split brain of each history that has one.
@@ -59,7 +63,7 @@ fn keep_majority_rarely_has_a_split_brain() {
 
 #[test]
 fn keep_oldest_rarely_has_a_split_brain() {
-    let (count, found) = two_majorities(|stable_after, _| Box::new(KeepOldest::new(stable_after)));
+    let (count, found) = two_majorities(keep_oldest);
     println!("{} of {count} histories\n{}", found.len(), found.join("\n"));
     assert!(found.len() as u64 * 50 <= count, "{}", found.join("\n"));
 }
@@ -93,10 +97,10 @@ fn heal(world: &mut World) {
 
 #[test]
 fn at_most_one_side_is_in_touch_while_partitions_shift() {
-    for seed in treewarden_test_support::seeds::seeds(soak(10, 100)) {
+    for seed in treewarden_test_support::seeds::seeds(soak(15, 150)) {
         let mut rng = Rng::new(seed);
         let nodes = 3 + rng.below(7);
-        let policy: Policy = [keep_majority, static_quorum][rng.below(2)];
+        let policy: Policy = [keep_majority, static_quorum, keep_oldest][rng.below(3)];
         let mut world = formed_under(policy, nodes, seed);
 
         let mut sides = vec![0; nodes];
@@ -113,6 +117,75 @@ fn at_most_one_side_is_in_touch_while_partitions_shift() {
                 world.trace
             );
         }
+        heal(&mut world);
+    }
+}
+
+/// Checks which sides run in a static partition, and that all nodes merge after the heal. The nodes
+/// are ordered by age, and the first three have the role `voter`.
+fn assert_running(policy: Policy, sides_by_age: &[usize], expected: &[usize]) {
+    for seed in 0..soak(2, 20) {
+        let mut world = formed_under(policy, sides_by_age.len(), seed);
+        let mut by_age: Vec<_> = (0..sides_by_age.len()).collect();
+        by_age.sort_by_key(|node| world.processes[*node].alive().unwrap().id().boot);
+        for node in &by_age[..3] {
+            world.ask(*node, |machine, now| {
+                let mut metadata = machine.record().metadata.clone();
+                metadata.roles = ["voter".into()].into();
+                machine.set_metadata(now, metadata).unwrap();
+            });
+        }
+        run_for(&mut world, SECOND * 2);
+
+        let mut sides = vec![0; by_age.len()];
+        for (node, side) in by_age.iter().zip(sides_by_age) {
+            sides[*node] = *side;
+        }
+        let running = Vec::from_iter(shift(&mut world, &sides));
+        assert_eq!(running, expected, "seed {seed}: {sides_by_age:?}");
+        heal(&mut world);
+    }
+}
+
+#[test]
+fn majority_stays_down_while_the_oldest_side_continues() {
+    assert_running(keep_oldest, &[0, 0, 1, 1, 1], &[0]);
+    assert_running(keep_oldest, &[0, 0, 1, 1, 1, 1, 1, 1, 1], &[0]);
+    assert_running(keep_oldest, &[0, 1, 1, 1, 1], &[1]);
+
+    let even_if_alone: Policy = |after, _| Box::new(KeepOldest::new(after).even_if_alone());
+    assert_running(even_if_alone, &[0, 1, 1], &[0]);
+}
+
+#[test]
+fn majority_stays_down_while_the_side_with_the_role_continues() {
+    let policies: [Policy; 3] = [
+        |after, _| Box::new(KeepMajority::new(after).role("voter")),
+        |after, _| Box::new(StaticQuorum::new(2, after).role("voter")),
+        |after, _| Box::new(KeepOldest::new(after).role("voter")),
+    ];
+    for policy in policies {
+        assert_running(policy, &[0, 0, 1, 1, 1], &[0]);
+    }
+}
+
+#[test]
+fn majority_revives_if_the_policy_downs_all_sides() {
+    let policies: [Policy; 2] = [
+        |after, _| Box::new(DownAll::new(after)),
+        |after, nodes| Box::new(StaticQuorum::new(nodes - 1, after)),
+    ];
+    for policy in policies {
+        assert_running(policy, &[0, 0, 1, 1, 1], &[1]);
+    }
+}
+
+#[test]
+fn downed_members_revive_once_the_policy_would_keep_them() {
+    for policy in [keep_majority, static_quorum, keep_oldest] {
+        let mut world = formed_under(policy, 5, 1);
+        assert_eq!(shift(&mut world, &[0, 1, 2, 3, 4]), [].into());
+        assert_eq!(shift(&mut world, &[0, 0, 0, 0, 1]), [0].into());
         heal(&mut world);
     }
 }

@@ -104,6 +104,11 @@ pub enum Undecided {
 pub trait PartitionPolicy: Debug + Send {
     /// Returns the verdict for a view. It is called again after each wait and each change of the
     /// members, their reachability or their roles.
+    ///
+    /// A member that is down also calls it before it rejoins with a majority of downed members. It
+    /// passes a long stable view of that majority, and then the view of the other members. The
+    /// majority rejoins if the first verdict is [`Verdict::DownUnreachable`] or the second one is
+    /// [`Verdict::DownMyself`]. Neither verdict is applied.
     fn decide(&self, view: &View) -> Verdict;
 
     /// Returns whether the policy can return [`Verdict::AskLease`]. If so, an agent does not start

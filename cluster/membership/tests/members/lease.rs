@@ -1,6 +1,7 @@
 //! The lease policy in whole clusters of state machines, in virtual time.
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::ops::Range;
 use std::time::Duration;
 
 use treewarden_membership::agent::Preset;
@@ -17,8 +18,10 @@ const TICK: Duration = Duration::from_millis(20);
 struct Cluster {
     members: Vec<Machine>,
     now: Duration,
-    /// The members from this index on are behind a partition, and cannot reach the lease provider.
+    /// The members from this index on are behind a partition.
     majority: usize,
+    /// The members that can reach the lease provider.
+    with_provider: Range<usize>,
     packets: Vec<(usize, Transmit)>,
     lease_requests: Vec<(usize, u64, NodeId)>,
     lease_owner: Option<NodeId>,
@@ -28,28 +31,34 @@ fn address(index: usize) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, index as u16).into()
 }
 
+fn boot(now: Duration, index: usize) -> BootUid {
+    BootUid(now.as_micros() as u64 + index as u64 + 1)
+}
+
+fn process(config: &Config, now: Duration, index: usize, seed: u64) -> Machine {
+    let identity = Identity {
+        id: NodeId {
+            name: NodeName::new(&format!("n{index}")).unwrap(),
+            boot: boot(now, index),
+        },
+        addr: address(index),
+        metadata: Metadata::default(),
+    };
+    let policy = Box::new(LeaseMajority::new(Preset::Lan.stable_after()));
+    let seed = seed * 1000 + index as u64;
+    let mut member = Machine::new(now, config.clone(), identity, policy, seed).unwrap();
+    member.join(now, &[address(0)]).unwrap();
+    member
+}
+
 impl Cluster {
     fn start(config: &Config, size: usize, seed: u64) -> Self {
-        let start = |index: usize| {
-            let identity = Identity {
-                id: NodeId {
-                    name: NodeName::new(&format!("n{index}")).unwrap(),
-                    boot: BootUid(index as u64 + 1),
-                },
-                addr: address(index),
-                metadata: Metadata::default(),
-            };
-            let policy = Box::new(LeaseMajority::new(Preset::Lan.stable_after()));
-            let seed = seed * 1000 + index as u64;
-            let mut member =
-                Machine::new(Duration::ZERO, config.clone(), identity, policy, seed).unwrap();
-            member.join(Duration::ZERO, &[address(0)]).unwrap();
-            member
-        };
+        let start = |index| process(config, Duration::ZERO, index, seed);
         let mut cluster = Self {
             members: (0..size).map(start).collect(),
             now: Duration::ZERO,
             majority: size,
+            with_provider: 0..0,
             packets: Vec::new(),
             lease_requests: Vec::new(),
             lease_owner: None,
@@ -80,8 +89,8 @@ impl Cluster {
         }
 
         for (index, number, owner) in std::mem::take(&mut self.lease_requests) {
-            let is_granted =
-                index < self.majority && *self.lease_owner.get_or_insert(owner.clone()) == owner;
+            let is_granted = self.with_provider.contains(&index)
+                && *self.lease_owner.get_or_insert(owner.clone()) == owner;
             let answer = if is_granted {
                 LeaseAnswer::Granted
             } else {
@@ -98,17 +107,40 @@ impl Cluster {
                 self.packets.push((index, transmit));
             }
             while let Some(event) = member.poll_event() {
-                if let Event::LeaseWanted { number, owner } = event {
-                    self.lease_requests.push((index, number, owner));
+                match event {
+                    Event::LeaseWanted { number, owner } => {
+                        self.lease_requests.push((index, number, owner));
+                    }
+                    Event::RejoinPossible => member.rejoin(now, boot(now, index)).unwrap(),
+                    _ => {}
                 }
             }
         }
+    }
+
+    /// Partitions the cluster for five minutes, and returns the members that are up by then.
+    fn survivors(&mut self, majority: usize, with_provider: Range<usize>) -> Vec<usize> {
+        self.majority = majority;
+        self.with_provider = with_provider;
+        let end = self.now + Duration::from_secs(300);
+        while self.now < end {
+            self.tick();
+        }
+        let is_up = |index: &usize| self.members[*index].state() == State::Alive;
+        (0..self.members.len()).filter(is_up).collect()
+    }
+
+    fn heal(&mut self) {
+        let size = self.members.len();
+        self.majority = size;
+        self.run_until(|member| member.state() == State::Alive && member.live_count() == size);
     }
 
     /// Cuts off the youngest members, and returns how many of the others have gone down.
     fn casualties_of_losing(mut self, lost: usize) -> usize {
         self.majority -= lost;
         let majority = self.majority;
+        self.with_provider = 0..majority;
         self.run_until(|member| {
             let has_decided = member.live_count() <= majority && member.unreachable_count() == 0;
             has_decided || member.state().is_down()
@@ -130,6 +162,38 @@ fn all_members_of_the_majority_are_granted_the_lease() {
         }
     }
     assert!(casualties.is_empty(), "{casualties:#?}");
+}
+
+#[test]
+fn majority_stays_down_while_a_minority_with_the_lease_continues() {
+    for seed in seeds(3) {
+        let mut cluster = Cluster::start(&Config::lan(), 5, seed);
+        assert_eq!(cluster.survivors(3, 3..5), [3, 4]);
+
+        // The lease expires, although the minority continues.
+        cluster.lease_owner = None;
+        assert_eq!(cluster.survivors(3, 0..5), [3, 4]);
+        cluster.heal();
+    }
+}
+
+#[test]
+fn majority_rejoins_through_a_lone_survivor() {
+    let mut cluster = Cluster::start(&Config::lan(), 3, 0);
+    assert_eq!(cluster.survivors(2, 2..3), [2]);
+    cluster.heal();
+}
+
+#[test]
+fn cluster_revives_without_the_provider_once_no_member_is_missing() {
+    for restarts in [false, true] {
+        let mut cluster = Cluster::start(&Config::lan(), 3, 0);
+        assert!(cluster.survivors(2, 0..0).is_empty());
+        if restarts {
+            cluster.members[2] = process(&Config::lan(), cluster.now, 2, 1);
+        }
+        cluster.heal();
+    }
 }
 
 #[test]

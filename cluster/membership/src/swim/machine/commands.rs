@@ -346,10 +346,10 @@ impl Machine {
             return Err(CommandError::BootNotGreater);
         }
         let through = downed.reached_through();
-        let sponsor = downed.sponsor.clone().map(|id| (id.name, id.boot));
+        let sponsor = downed.sponsor.clone();
         self.lives.begin(self.now);
         self.begin_boot(boot, through);
-        self.former_view.boots.extend(sponsor);
+        self.former_view.sponsor = sponsor;
         Ok(())
     }
 

@@ -11,8 +11,9 @@ use std::time::Duration;
 
 use super::gossip::Extras;
 use super::{Life, Machine};
+use crate::partition::Peer;
 use crate::swim::claim::{Claim, State};
-use crate::swim::identity::{BootUid, NodeId, NodeName};
+use crate::swim::identity::{NodeId, NodeName};
 use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
@@ -55,13 +56,20 @@ impl Questions {
 pub(super) struct FormerView {
     /// The number of its members, or 0 once it no longer applies.
     pub(super) size: usize,
-    /// The boots of the other members, and of the quorate member that allowed the rejoin.
-    pub(super) boots: BTreeMap<NodeName, BootUid>,
+    /// The other members.
+    pub(super) members: BTreeMap<NodeName, Peer>,
+    /// The quorate member that allowed the rejoin.
+    pub(super) sponsor: Option<NodeId>,
 }
 
 impl FormerView {
     pub(super) fn has(&self, name: &NodeName) -> bool {
-        self.boots.contains_key(name)
+        self.members.contains_key(name) || self.sponsor.as_ref().is_some_and(|id| id.name == *name)
+    }
+
+    fn has_boot(&self, id: &NodeId) -> bool {
+        let member = self.members.get(&id.name);
+        member.is_some_and(|member| member.id == *id) || self.sponsor.as_ref() == Some(id)
     }
 }
 
@@ -91,9 +99,7 @@ impl Machine {
     /// just reported the same view. If its boot has outlasted the rejoin, that view is complete.
     pub(super) fn review_former_view(&mut self, agreeing: Option<RowIndex>) {
         let agreeing = agreeing.and_then(|slot| self.table.get(slot));
-        let is_complete = agreeing.is_some_and(|member| {
-            self.former_view.boots.get(&member.id.name) == Some(&member.id.boot)
-        });
+        let is_complete = agreeing.is_some_and(|member| self.former_view.has_boot(&member.id));
         if is_complete || self.live_count() * 2 > self.former_view.size {
             self.former_view = FormerView::default();
         }

@@ -11,9 +11,13 @@
 //!   continued with a majority of the old view has removed the losing side from its own. The losing
 //!   side therefore stays a minority, even if members of the other side move to it.
 //!
+//! Some policies let a minority continue. A majority of votes therefore revives the cluster only if
+//! the policy does not prefer the missing members. A lease cannot settle that, because the side
+//! that has won it does not renew it. Under a lease policy, no member may be missing.
+//!
 //! A member that has rejoined, and whose view is still provisional, votes with its former view. A
 //! process that has restarted alone does not vote, because it has forgotten whether it was on a
-//! side that continued.
+//! side that continued. It is not missing either, because it does not continue anywhere.
 //!
 //! A single response is not enough. A member that hangs for half a minute and responds for a second
 //! would cause cluster-wide gossip each time, and do no useful work. Contact must therefore last
@@ -29,7 +33,9 @@ use std::time::Duration;
 
 use super::gossip::Extras;
 use super::quorum_contact::FormerView;
+use super::verdicts::peer;
 use super::{Life, Machine};
+use crate::partition::{Peer, Verdict};
 use crate::swim::claim::{Claim, DownReason, Update};
 use crate::swim::event::Event;
 use crate::swim::identity::{BootUid, NodeId, NodeName};
@@ -90,6 +96,13 @@ struct Touch {
     with: SocketAddr,
 }
 
+/// The latest response of a member of the last view that is down or has restarted alone.
+#[derive(Clone, Copy, Debug)]
+struct Heard {
+    at: Duration,
+    is_vote: bool,
+}
+
 /// The state of a member that was declared down.
 #[derive(Debug)]
 pub(super) struct Downed {
@@ -106,8 +119,8 @@ pub(super) struct Downed {
     pub(super) sponsor: Option<NodeId>,
     /// A live member that has denied the rejoin. It may be about to confirm its majority.
     ask_again: Option<SocketAddr>,
-    /// The members that have voted for the rejoin, and when.
-    heard: BTreeMap<NodeName, Duration>,
+    /// The members of the last view that have recently shown that they do not continue elsewhere.
+    heard: BTreeMap<NodeName, Heard>,
     /// How long contact must last before it may rejoin.
     steady_for: Duration,
     /// The latest contact.
@@ -241,8 +254,8 @@ impl Machine {
             return;
         };
 
-        let may_vote = match (header.phase, standing) {
-            (Phase::Leaving, _) => false,
+        let is_vote = match (header.phase, standing) {
+            (Phase::Leaving, _) => return,
             (Phase::Downed, _) => true,
 
             // The ping has made the sender check its majority, and the result soon expires.
@@ -264,17 +277,48 @@ impl Machine {
                 return self.note_chance(from);
             }
         };
-        if !may_vote || !downed.last_view.has(&header.from.name) {
+        if !downed.last_view.has(&header.from.name) {
             return;
         }
 
-        downed.heard.insert(header.from.name.clone(), self.now);
-        downed.heard.retain(|_, at| *at >= heard_since);
-
-        // The 1 is this member.
-        if (downed.heard.len() + 1) * 2 > downed.last_view.size {
+        let at = self.now;
+        downed
+            .heard
+            .insert(header.from.name.clone(), Heard { at, is_vote });
+        downed.heard.retain(|_, heard| heard.at >= heard_since);
+        if is_vote && self.may_revive() {
             self.note_chance(from);
         }
+    }
+
+    /// Returns whether the voters are a majority of the last view, and the policy does not prefer
+    /// the other members.
+    fn may_revive(&self) -> bool {
+        let Life::Downed(Downed {
+            heard, last_view, ..
+        }) = &self.life
+        else {
+            return false;
+        };
+
+        // The 1 is this member.
+        let votes = 1 + heard.values().filter(|heard| heard.is_vote).count();
+        if votes * 2 <= last_view.size {
+            return false;
+        }
+        if heard.len() == last_view.members.len() || self.policy.is_advisory() {
+            return true;
+        }
+
+        // A restarted process belongs to the rest here, because it may have helped the rest to win.
+        let has_voted = |peer: &Peer| heard.get(&peer.id.name).is_some_and(|heard| heard.is_vote);
+        let members = last_view.members.values().cloned();
+        let (mut voters, rest): (Vec<_>, Vec<_>) = members.partition(has_voted);
+        voters.insert(0, self.own_peer());
+
+        // If the policy keeps neither side, no cluster is left that the voters could compete with.
+        self.verdict_for(&voters, &rest) == Verdict::DownUnreachable
+            || self.verdict_for(&rest, &voters) == Verdict::DownMyself
     }
 
     /// Returns the view from before the current loss. Only a side that continues changes the view.
@@ -293,12 +337,13 @@ impl Machine {
             _ => true,
         };
 
-        let members = self.table.iter().map(|(_, member)| member).filter(belongs);
-        let mut boots = self.former_view.boots.clone();
-        boots.extend(members.map(|member| (member.id.name.clone(), member.id.boot)));
+        let known = self.table.iter().map(|(_, member)| member).filter(belongs);
+        let mut members = self.former_view.members.clone();
+        members.extend(known.map(|member| (member.id.name.clone(), peer(member))));
         FormerView {
-            size: boots.len() + 1,
-            boots,
+            size: members.len() + 1,
+            members,
+            sponsor: None,
         }
     }
 

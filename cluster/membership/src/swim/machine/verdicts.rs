@@ -13,6 +13,8 @@ use crate::swim::timers::{Moment, Timer};
 const WAIT_LEAST: Duration = Duration::from_millis(1);
 /// The maximum delay before the policy is consulted again.
 const WAIT_MOST: Duration = Duration::from_secs(24 * 3600);
+/// A time that exceeds every stability window, and that a policy can still calculate with.
+const LONG_STABLE: Duration = Duration::from_secs(u32::MAX as u64);
 /// The maximum number of silent members that are pinged at once.
 const ASKED_AT_ONCE: usize = 32;
 /// In clusters up to this size, every member pings, so that a slow oldest member causes no delay.
@@ -31,6 +33,13 @@ impl Lease {
     pub(super) fn forget(&mut self) {
         self.waiting = false;
         self.answer = None;
+    }
+}
+
+pub(super) fn peer(member: &Member) -> Peer {
+    Peer {
+        id: member.id.clone(),
+        record: member.record.clone(),
     }
 }
 
@@ -102,6 +111,31 @@ impl Machine {
             Verdict::Undecided(reason) => {
                 self.events.push_back(Event::PartitionUndecided { reason })
             }
+        }
+    }
+
+    /// Returns the policy's verdict for `side` in a lasting partition from `rest`, without a lease.
+    pub(super) fn verdict_for(&self, side: &[Peer], rest: &[Peer]) -> Verdict {
+        let lost = |peer: &Peer| Unreachable {
+            peer: peer.clone(),
+            refused: false,
+            for_duration: LONG_STABLE,
+        };
+        self.policy.decide(&View {
+            reachable: side.to_vec(),
+            silent: Vec::new(),
+            newcomers: Vec::new(),
+            unreachable: rest.iter().map(lost).collect(),
+            witnessed: true,
+            stable_for: LONG_STABLE,
+            lease: None,
+        })
+    }
+
+    pub(super) fn own_peer(&self) -> Peer {
+        Peer {
+            id: self.id.clone(),
+            record: self.record.clone(),
         }
     }
 
@@ -187,17 +221,10 @@ impl Machine {
                 .iter()
                 .filter_map(|slot| self.table.get(*slot))
         };
-        let peer = |member: &Member| Peer {
-            id: member.id.clone(),
-            record: member.record.clone(),
-        };
 
         let first_lost_at = self.first_lost_at();
         let mut view = View {
-            reachable: vec![Peer {
-                id: self.id.clone(),
-                record: self.record.clone(),
-            }],
+            reachable: vec![self.own_peer()],
             silent: Vec::new(),
             newcomers: Vec::new(),
             unreachable: Vec::new(),
