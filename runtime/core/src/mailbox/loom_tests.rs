@@ -14,7 +14,7 @@ use loom::sync::Arc;
 use loom::sync::atomic::{AtomicUsize, Ordering};
 use loom::thread;
 
-use super::answer::{Answer, Right, channel};
+use super::answer::{Answer, Callback, Right, channel};
 use super::signal::Signal;
 use super::*;
 
@@ -707,5 +707,35 @@ fn loom_right_is_taken_once_during_concurrent_checks() {
         let _ = right.is_abandoned();
         drop(right.take());
         join_all([taker, asker]);
+    });
+}
+
+#[test]
+fn loom_callback_is_not_checked_while_another_thread_calls_it() {
+    /// Loom reports a race if its two methods overlap.
+    struct Exclusive(loom::cell::UnsafeCell<u32>);
+
+    impl Callback<u32> for Exclusive {
+        fn call(self: Box<Self>, _: u32) {
+            self.0.with_mut(|_| ());
+        }
+
+        fn is_abandoned(&self) -> bool {
+            self.0.with_mut(|_| true)
+        }
+    }
+
+    builder(3).check(|| {
+        let callback = Exclusive(loom::cell::UnsafeCell::new(0));
+        let right = Arc::new(Right::calling(Box::new(callback)));
+        assert!(right.is_abandoned());
+
+        let shared = right.clone();
+        let taker = thread::spawn(move || shared.take().answer(7));
+        let shared = right.clone();
+        let checker = thread::spawn(move || _ = shared.is_abandoned());
+        let _ = right.is_abandoned();
+        join_all([taker, checker]);
+        assert!(!right.is_abandoned());
     });
 }
