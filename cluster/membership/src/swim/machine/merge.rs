@@ -483,13 +483,14 @@ impl Machine {
             return;
         }
         let steady_for = self.lives.end(self.now, self.config.probe_interval);
-        self.life = Life::Downed(Downed::new(
+        let downed = Downed::new(
             reason,
             decider.clone(),
             self.last_view(),
             self.id.boot,
             steady_for,
-        ));
+        );
+        self.life = Life::Downed(Box::new(downed));
         self.timers.clear_all();
         self.broadcasts.clear();
         self.drop_notices();

@@ -53,7 +53,7 @@ enum Life {
     Up,
     Leaving,
     Left,
-    Downed(Downed),
+    Downed(Box<Downed>),
 }
 
 /// The membership state machine of one member. See the [module](super) for the order of calls.

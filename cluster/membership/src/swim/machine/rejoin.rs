@@ -225,12 +225,12 @@ impl Machine {
         // Any packet, even one that offers no chance, makes `try_to_come_back` retry sooner.
         downed.was_heard = true;
         let is_own_majority = downed.last_view.size == 1;
+
+        // To another member that is down, the ack is a vote.
+        let may_ack = packet.header.phase != Phase::Downed || downed.last_view.has(&sender.name);
         match packet.body {
-            // To another member that is down, the ack is a vote.
-            Body::Ping { seq } => {
-                if packet.header.phase != Phase::Downed || downed.last_view.has(&sender.name) {
-                    self.send(from, None, &Body::Ack { seq }, Extras::default());
-                }
+            Body::Ping { seq } if may_ack => {
+                self.send(from, None, &Body::Ack { seq }, Extras::default());
             }
             Body::Ack { .. } => self.count_support(from, &packet.header, *standing),
             _ => {}
@@ -294,12 +294,12 @@ impl Machine {
     /// Returns whether the voters are a majority of the last view, and the policy does not prefer
     /// the other members.
     fn may_revive(&self) -> bool {
-        let Life::Downed(Downed {
-            heard, last_view, ..
-        }) = &self.life
-        else {
+        let Life::Downed(downed) = &self.life else {
             return false;
         };
+        let Downed {
+            heard, last_view, ..
+        } = &**downed;
 
         // The 1 is this member.
         let votes = 1 + heard.values().filter(|heard| heard.is_vote).count();

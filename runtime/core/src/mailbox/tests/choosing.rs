@@ -503,9 +503,10 @@ fn fair_mailbox_that_lacks_a_slot_spares_a_key_with_one_heavy_message() {
     for place in [0, 9] {
         let queue = queue(&mailbox);
         for number in 0..10 {
-            let _ = match number == place {
-                true => queue.try_push(weighing(100, 2, 500)),
-                false => queue.try_push(weighing(number, 1, 1)),
+            let _ = if number == place {
+                queue.try_push(weighing(100, 2, 500))
+            } else {
+                queue.try_push(weighing(number, 1, 1))
             };
         }
         assert!(drain(&queue).contains(&100), "sent as number {place}");
