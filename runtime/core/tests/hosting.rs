@@ -672,3 +672,52 @@ async fn monitor_ends_if_its_function_panics_for_a_merged_event() {
     }
     assert_eq!(calls.lines().len(), 2);
 }
+
+/// Monitors an actor with a function that holds `captured`, and fails at its first message.
+struct Watching {
+    subject: ActorRef<Msg>,
+    captured: Option<Arc<Log>>,
+    is_cancelled: bool,
+}
+
+impl Actor for Watching {
+    type Msg = ();
+    type Error = Failure;
+
+    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        let calls = self.captured.take().unwrap();
+        let monitor = cx.monitor(&self.subject, move |_| calls.push("call"));
+        if self.is_cancelled {
+            monitor.cancel();
+        }
+        Ok(())
+    }
+
+    async fn handle(&mut self, (): (), _: &mut Context<Self>) -> Result<(), Failure> {
+        Err(Failure::msg("on purpose"))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn monitor_releases_its_function_when_it_ends() {
+    for is_cancelled in [true, false] {
+        let system = system();
+        let subject = system.spawn(Puppet::default());
+        let calls = Arc::new(Log::default());
+        let watching = Watching {
+            subject: subject.clone(),
+            captured: Some(calls.clone()),
+            is_cancelled,
+        };
+        let watcher = system.spawn(watching);
+        if !is_cancelled {
+            watcher.tell(()).await.unwrap();
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert_eq!(Arc::strong_count(&calls), 1, "{is_cancelled}");
+
+        subject.stop();
+        subject.closed().await;
+        assert!(calls.lines().is_empty());
+    }
+}

@@ -264,7 +264,7 @@ fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) ->
     // The actor supplies the context, so it is the only parameter that may be borrowed. Any
     // borrowed `Context` is therefore taken to be the actor's, but an owned one that does not
     // name the actor is a user's type and becomes a field.
-    if behind_reference(ty).is_some_and(|ty| names_last(ty, "Context")) {
+    if is_lent_context(ty) {
         return Some(Input::Context(selected(&argument.attrs, &["cfg"])));
     }
     if is_context_of(ty, actor) {
@@ -353,7 +353,17 @@ pub(crate) fn takes_context(method: &ImplItemFn) -> bool {
         .inputs
         .iter()
         .filter_map(typed)
-        .any(|argument| behind_reference(&argument.ty).is_some_and(|ty| names_last(ty, "Context")))
+        .any(|argument| is_lent_context(&argument.ty))
+}
+
+/// Returns whether `ty` borrows a `Context`. The actor's context is never lent for `'static`.
+fn is_lent_context(ty: &Type) -> bool {
+    let Type::Reference(reference) = bare(ty) else {
+        return false;
+    };
+    let lifetime = reference.lifetime.as_ref();
+    lifetime.is_none_or(|lifetime| lifetime.ident != "static")
+        && names_last(&reference.elem, "Context")
 }
 
 pub(crate) fn behind_reference(ty: &Type) -> Option<&Type> {

@@ -918,12 +918,12 @@ async fn generic_context_of_the_user_is_an_ordinary_argument() {
     #[treewarden::actor]
     impl Runner {
         #[ask]
-        fn run(&self, context: job::Context<u32>) -> u32 {
-            context.0
+        fn run(&self, context: job::Context<u32>, fixed: &'static job::Context<u32>) -> u32 {
+            context.0 + fixed.0
         }
     }
 
     let system = System::new("test");
     let runner = RunnerClient::from(system.spawn(Runner));
-    assert_eq!(runner.run(job::Context(7)).await, Ok(7));
+    assert_eq!(runner.run(job::Context(7), &job::Context(1)).await, Ok(8));
 }

@@ -5,9 +5,9 @@ use std::{fmt, sync::Arc};
 use crate::{
     actor::{
         Actor,
-        cell::{Cell, command},
+        cell::{Cell, Resource, command},
         monitor::{MonitorEvent, MonitorHandle, MonitorRequest, MonitorReservation, Monitorable},
-        reference::{ActorRef, AddressState},
+        reference::ActorRef,
     },
     base::{dead_letter_reason::DeadLetterReason, id::ActorId},
     failure::{
@@ -138,9 +138,11 @@ impl<A: Actor> Context<A> {
     /// adaptive mailbox, it can overtake those messages.
     ///
     /// Each monitor reserves one mailbox slot beyond the capacity, so its message neither waits nor
-    /// gets lost. Events that arrive while the previous one is still queued are merged (see
-    /// [`MonitorEvent`]). A monitor ends with the incarnation that created it, or when a drain closes
-    /// the mailbox. `message` must not block; if it panics, the monitor ends.
+    /// gets lost. While it is queued, it counts toward the length that other senders see. Events that
+    /// arrive while the previous one is still queued are merged (see [`MonitorEvent`]).
+    ///
+    /// A monitor ends with the incarnation that created it, or when a drain closes the mailbox.
+    /// `message` must not block; if it panics, the monitor ends.
     ///
     /// The subject can also be a reference or a client of a remote actor. The events of a
     /// remote actor include the loss of its node, and can overtake its last messages.
@@ -155,28 +157,13 @@ impl<A: Actor> Context<A> {
         F: Fn(MonitorEvent) -> A::Msg + Send + Sync + 'static,
     {
         let owner = Arc::downgrade(&self.cell);
-        // An abandoned handler cannot create a working monitor, because its incarnation has ended.
-        // `u64::MAX` matches no incarnation, so such a monitor delivers nothing.
-        let incarnation = if scope::is_given_up() {
-            u64::MAX
-        } else {
-            self.incarnation()
-        };
-        let is_owned = {
-            let owner = owner.clone();
-            move || {
-                owner.upgrade().is_some_and(|owner| {
-                    owner.core.incarnation() == incarnation
-                        && owner.core.state() != AddressState::Gone
-                })
-            }
-        };
+        let incarnation = self.incarnation();
 
         // The subject's task may be the one that drops the function, so a panic in its destructor
         // is contained.
         let message = Contained::new(message, owner.clone());
         // The closure delivers one event, and returns `false` to end the monitor.
-        let slot = MonitorReservation::new(incarnation, is_owned, move |event, guard| {
+        let deliver = Arc::new(move |event, guard| {
             let Some(owner) = owner.upgrade() else {
                 return false;
             };
@@ -201,6 +188,20 @@ impl<A: Actor> Context<A> {
             }
         });
 
+        // An abandoned handler cannot create a working monitor, because its incarnation has ended.
+        let slot = MonitorReservation::new(incarnation, deliver);
+        if scope::is_given_up() {
+            slot.end();
+            return MonitorHandle(slot);
+        }
+
+        let key = self.cell.core.own(slot.clone());
+        let owner = Arc::downgrade(&self.cell);
+        slot.set_disown(Box::new(move |slot| {
+            if let Some(owner) = owner.upgrade() {
+                drop(owner.core.disown(key, slot));
+            }
+        }));
         subject.attach_monitor(MonitorRequest {
             slot: slot.clone(),
             monitor_owner: &|| self.myself().monitor(),

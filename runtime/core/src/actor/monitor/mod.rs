@@ -20,6 +20,7 @@ use treewarden_base::sync::MutexExt;
 
 pub use self::subject::{MonitorFeed, MonitorRequest, Monitorable};
 use crate::{
+    actor::cell::Resource,
     failure::exit::ExitReason,
     message::envelope::{Reservation, ReservationGuard},
 };
@@ -162,34 +163,72 @@ pub(crate) struct MonitorReservation {
     state: Mutex<ReservedState>,
     /// The monitoring incarnation. Other incarnations are not notified.
     incarnation: u64,
-    /// Pushes an event into the owner's mailbox, ignoring its capacity. Returns `false` if the
-    /// owner is gone or has been restarted.
-    deliver: Box<dyn Fn(MonitorEvent, ReservationGuard) -> bool + Send + Sync>,
-    /// Returns whether the monitoring incarnation may still exist.
-    is_owned: Box<dyn Fn() -> bool + Send + Sync>,
 }
+
+/// Pushes an event into the owner's mailbox, ignoring its capacity. Returns `false` if the owner
+/// takes no more events.
+type Deliver = Arc<dyn Fn(MonitorEvent, ReservationGuard) -> bool + Send + Sync>;
+
+/// Removes the monitor from the resources of its incarnation.
+type Disown = Box<dyn FnOnce(&dyn Resource) + Send>;
 
 #[derive(Default)]
 struct ReservedState {
     queued: bool,
     waiting: Option<MonitorEvent>,
-    cancelled: bool,
-    /// Wakes the [`MonitorFeed`], if there is one, at a cancellation.
+    /// `None` once the monitor has ended.
+    deliver: Option<Deliver>,
+    disown: Option<Disown>,
+    /// Wakes the [`MonitorFeed`], if there is one, when the monitor ends.
     feed: Option<Waker>,
 }
 
 impl MonitorReservation {
-    pub(crate) fn new(
-        incarnation: u64,
-        is_owned: impl Fn() -> bool + Send + Sync + 'static,
-        deliver: impl Fn(MonitorEvent, ReservationGuard) -> bool + Send + Sync + 'static,
-    ) -> Arc<Self> {
+    pub(crate) fn new(incarnation: u64, deliver: Deliver) -> Arc<Self> {
+        let state = ReservedState {
+            deliver: Some(deliver),
+            ..ReservedState::default()
+        };
         Arc::new(Self {
-            state: Mutex::default(),
+            state: Mutex::new(state),
             incarnation,
-            deliver: Box::new(deliver),
-            is_owned: Box::new(is_owned),
         })
+    }
+
+    pub(crate) fn set_disown(&self, disown: Disown) {
+        self.state.locked().disown = Some(disown);
+    }
+
+    /// Queues an event in the reserved slot, and returns whether the monitor continues.
+    fn deliver(self: &Arc<Self>, event: MonitorEvent) -> bool {
+        let Some(deliver) = self.state.locked().deliver.clone() else {
+            return false;
+        };
+        let is_last = matches!(event, MonitorEvent::Gone { .. });
+        let continues = deliver(event, ReservationGuard(self.clone())) && !is_last;
+        if !continues {
+            self.end();
+        }
+        continues
+    }
+}
+
+impl Resource for MonitorReservation {
+    fn end(&self) {
+        let mut state = self.state.locked();
+        let deliver = state.deliver.take();
+        let disown = state.disown.take();
+        let feed = state.feed.take();
+        drop(state);
+
+        // The function is user code, so it is dropped outside the lock.
+        drop(deliver);
+        if let Some(disown) = disown {
+            disown(self);
+        }
+        if let Some(feed) = feed {
+            feed.wake();
+        }
     }
 }
 
@@ -208,7 +247,7 @@ impl Reservation for MonitorReservation {
             let mut state = self.state.locked();
             state.queued = false;
             match state.waiting.take() {
-                Some(event) if !state.cancelled => {
+                Some(event) if state.deliver.is_some() => {
                     state.queued = true;
                     Some(event)
                 }
@@ -216,10 +255,7 @@ impl Reservation for MonitorReservation {
             }
         };
         if let Some(event) = next {
-            let guard = ReservationGuard(self.clone());
-            if !(self.deliver)(event, guard) {
-                MonitorHandle(self).cancel();
-            }
+            self.deliver(event);
         }
     }
 }
@@ -233,7 +269,7 @@ impl Watcher for ReservationWatcher {
         let gone = matches!(event, MonitorEvent::Gone { .. });
         let event = {
             let mut state = self.0.state.locked();
-            if state.cancelled {
+            if state.deliver.is_none() {
                 return false;
             }
             if state.queued {
@@ -247,11 +283,11 @@ impl Watcher for ReservationWatcher {
             state.queued = true;
             event
         };
-        (self.0.deliver)(event, ReservationGuard(self.0.clone())) && !gone
+        self.0.deliver(event)
     }
 
     fn is_over(&self) -> bool {
-        self.0.state.locked().cancelled || !(self.0.is_owned)()
+        self.0.state.locked().deliver.is_none()
     }
 }
 
@@ -265,14 +301,7 @@ pub struct MonitorHandle(pub(crate) Arc<MonitorReservation>);
 impl MonitorHandle {
     /// Cancels the monitor. An event that is already in the mailbox is still handled.
     pub fn cancel(&self) {
-        let mut state = self.0.state.locked();
-        state.cancelled = true;
-        let feed = state.feed.take();
-        drop(state);
-
-        if let Some(feed) = feed {
-            feed.wake();
-        }
+        self.0.end();
     }
 }
 

@@ -64,7 +64,7 @@ impl MonitorFeed {
         let mut owner_exit = pin!(self.owner.next());
         poll_fn(|cx| {
             let mut state = self.watcher.0.state.locked();
-            if state.cancelled {
+            if state.deliver.is_none() {
                 return Poll::Ready(());
             }
             state.feed = Some(cx.waker().clone());
