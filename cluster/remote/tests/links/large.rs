@@ -1,9 +1,15 @@
 //! Lanes, and messages longer than a fragment.
 
-use std::time::Duration;
+use std::{
+    pin::pin,
+    task::{Context, Waker},
+    time::Duration,
+};
 
 use tokio::{task::JoinSet, time::sleep};
+use tracing::Level;
 use treewarden_remote::{Lane, LinkConfig, LinkCount, RemoteAskError, RemoteRef, RemoteTellError};
+use treewarden_testkit::LogCapture;
 
 use super::memory::{Delays, Network};
 use super::support::*;
@@ -166,6 +172,48 @@ async fn waiting_message_above_the_limit_of_the_receiver_is_returned() {
     assert!(matches!(told, Err(RemoteTellError::TooLarge { .. })));
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![0; queued]));
     assert_eq!(a.count(LinkCount::LinksLost), 0);
+}
+
+/// Queues an ask above the limit of the receiver, and drops it before the link can open.
+fn cancel_oversized_ask(target: &RemoteRef<Msg>) {
+    let text = "x".repeat(LOWER_LIMIT + 1);
+    let ask = pin!(async { target.ask(|reply| Msg::Echo(text, reply)).await });
+    assert!(
+        ask.poll(&mut Context::from_waker(Waker::noop()))
+            .is_pending()
+    );
+}
+
+#[tokio::test]
+async fn shutdown_reports_a_tell_after_a_cancelled_oversized_ask() {
+    let log = LogCapture::start(Level::WARN);
+    let (a, b, _) = unequal_pair().await;
+    let closed_gate = tokio::sync::Semaphore::new(0).into();
+    let local = b.expose("busy", Recorder::behind(&closed_gate));
+    soon(local.tell(Msg::Note(0))).await.unwrap();
+    until(|| local.queue_depth() == 0).await;
+    while local.try_tell(Msg::Note(0)).is_ok() {}
+
+    let busy = a.remote(&b, "busy");
+    cancel_oversized_ask(&busy);
+    until(|| a.count(LinkCount::MessagesUnsent) == 1).await;
+    soon(busy.tell(Msg::Note(1))).await.unwrap();
+    soon(a.links.shutdown()).await;
+
+    let log = format!("{:?}", log.take());
+    assert!(log.contains("may not have reached"), "{log}");
+}
+
+#[tokio::test]
+async fn cancelled_oversized_ask_leaves_no_unconfirmed_tell() {
+    let log = LogCapture::start(Level::WARN);
+    let (a, _b, r) = unequal_pair().await;
+    cancel_oversized_ask(&r);
+    until(|| a.count(LinkCount::MessagesUnsent) == 1).await;
+    soon(a.links.shutdown()).await;
+
+    let log = format!("{:?}", log.take());
+    assert!(!log.contains("may not have reached"), "{log}");
 }
 
 const HOUR: Duration = Duration::from_secs(3600);

@@ -122,6 +122,9 @@ pub(super) struct Channel {
     pub(super) sent: u64,
     /// How many of those were asks.
     pub(super) asked: u64,
+    /// Whether the last message counts in `asked`. The pending asks do not show that, because a
+    /// cancelled ask is removed from them.
+    is_last_an_ask: bool,
     pub(super) line: VecDeque<Waiting>,
     pub(super) is_waiting_for_room: bool,
     /// Whether a fragmented message is being written. Later messages wait for it.
@@ -203,6 +206,7 @@ impl State {
             credit: SendCredit::new(),
             sent: 0,
             asked: 0,
+            is_last_an_ask: false,
             line: VecDeque::new(),
             is_waiting_for_room: false,
             is_sending_large: false,
@@ -325,8 +329,7 @@ impl State {
         let was_closing = std::mem::take(&mut channel.is_closing);
         channel.is_sending_large = false;
         channel.closes_after_large = false;
-        channel.credit = SendCredit::new();
-        channel.sent = 0;
+        channel.reset_counts();
         let is_unreferenced = channel.target.strong_count() == 0;
         self.closing -= usize::from(was_closing);
 
@@ -440,8 +443,7 @@ impl State {
         } else {
             self.queue.push_short(number, message);
         };
-        channel.credit.spend(message.len());
-        channel.sent += 1;
+        channel.count_message(message.len(), false);
         true
     }
 
@@ -462,9 +464,6 @@ impl State {
                 message: channel.key.message,
                 version: channel.key.version,
             });
-            channel.credit = SendCredit::new();
-            channel.sent = 0;
-            channel.asked = 0;
             number
         });
 
@@ -517,14 +516,11 @@ impl State {
             }
         };
 
-        channel.credit.spend(bytes);
-
         // The receiver counts messages in the same way, and names this number in a nack.
         let sequence = channel.sent;
-        channel.sent += 1;
-
         let replies = cold.map_or_else(Vec::new, |cold| cold.replies);
-        channel.asked += u64::from(!replies.is_empty());
+        channel.count_message(bytes, !replies.is_empty());
+
         for Exported { number: ask, sink } in replies {
             let in_flight = AskInFlight {
                 sink,
@@ -679,11 +675,9 @@ impl State {
 
             // A fragmented message is the last one of its channel, so the next takes its position.
             let channel = self.channels.get_mut(slot).expect(CHANNEL_LIVES);
-            channel.sent -= 1;
-            channel.credit.refund(bytes);
+            channel.uncount_last_message(bytes);
 
             let asks = self.asks.remove_in(number, channel.sent..=channel.sent);
-            channel.asked -= u64::from(!asks.is_empty());
             for ask in asks {
                 let note = RemoteAskError::TooLarge { bytes_max };
                 let error = note.clone().into();
@@ -762,8 +756,7 @@ impl State {
         for channel in self.channels.values_mut() {
             channel.number = None;
             channel.is_closing = false;
-            channel.credit = SendCredit::new();
-            channel.sent = 0;
+            channel.reset_counts();
             channel.is_waiting_for_room = false;
             channel.is_sending_large = false;
             channel.closes_after_large = false;
@@ -813,6 +806,29 @@ impl Channel {
             aftermath.handed_back.push(waiting.outgoing);
             aftermath.wakers.extend(waiting.ticket.settle(Err(cause)));
         }
+    }
+
+    /// Counts a queued message, and charges its credit.
+    #[inline]
+    fn count_message(&mut self, bytes: usize, is_ask: bool) {
+        self.credit.spend(bytes);
+        self.sent += 1;
+        self.asked += u64::from(is_ask);
+        self.is_last_an_ask = is_ask;
+    }
+
+    /// Undoes the last [`count_message`](Self::count_message).
+    fn uncount_last_message(&mut self, bytes: usize) {
+        self.credit.refund(bytes);
+        self.sent -= 1;
+        self.asked -= u64::from(self.is_last_an_ask);
+    }
+
+    /// Restores the counts and the credit of a new channel.
+    fn reset_counts(&mut self) {
+        self.credit = SendCredit::new();
+        self.sent = 0;
+        self.asked = 0;
     }
 
     fn can_take(&self) -> bool {
