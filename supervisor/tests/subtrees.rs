@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 use treewarden_runtime::{EventSink, Failure, SystemEvent};
-use treewarden_supervisor::{Child, Recycle, Restart, Shutdown, Supervisor, Tree};
+use treewarden_supervisor::{AutoShutdown, Child, Recycle, Restart, Shutdown, Supervisor, Tree};
 
 use crate::common::{Log, Order, actor, failing, puppet, settle, slow_to_stop, system};
 
@@ -172,4 +172,28 @@ async fn report_summarizes_the_subtrees_that_gave_up() {
     let (report, ()) = tokio::join!(tree.shutdown(), kill);
     assert_eq!(report.gave_up.len(), 20);
     assert_eq!(report.to_string().lines().count(), 5, "{report}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn report_names_the_child_whose_subtree_has_ended_the_tree() {
+    let significant = Child::from(fragile())
+        .restart(Restart::Temporary)
+        .significant(true);
+    let cases = [
+        (significant, vec!["/app/sub/trigger"]),
+        (fragile().into(), vec!["/app/sub/trigger", "/app/sub"]),
+    ];
+    for (subtree, expected) in cases {
+        let app = Supervisor::one_for_one("app").intensity(0, SECOND);
+        let app = app
+            .auto_shutdown(AutoShutdown::AnySignificant)
+            .child(subtree);
+        let tree = app.start(&system()).await.unwrap();
+        actor(&tree, "sub/trigger").kill();
+        sleep(SECOND).await;
+
+        let report = tree.shutdown().await;
+        let paths: Vec<_> = report.gave_up.iter().map(|(path, _)| &**path).collect();
+        assert_eq!(paths, expected);
+    }
 }

@@ -198,6 +198,7 @@ impl TreeLog {
             if let Some(cause) = cause {
                 record.stalled.clone_from(&cause.stalled);
                 record.ended_badly.clone_from(&cause.ended_badly);
+                record.gave_up.clone_from(&cause.gave_up);
                 record.dropped.clone_from(&cause.dropped);
                 record.unfinished.clone_from(&cause.unfinished);
             }
