@@ -41,9 +41,30 @@ async fn each_event_is_logged_with_its_path_and_level() {
             "INFO /app/sub/a started, incarnation 2",
             "INFO /app/sub started, incarnation 2",
             "WARN /app/slow did not stop within 1s; killed",
-            "WARN /app/slow was stopped, but exited abnormally: killed",
+            "WARN /app/slow was stopped, but exited abnormally: killed; it was handling busy",
         ]
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn failure_during_a_stop_is_shown_with_its_location() {
+    let log = LogCapture::start(Level::WARN);
+    let child = Child::task("a", |cx| async move {
+        cx.ready();
+        cx.cancelled().await;
+        Err::<(), _>(Failure::msg("boom"))
+    });
+    let app = Supervisor::one_for_one("app").child(child);
+    let tree = app.start(&system()).await.expect("it starts");
+    let report = tree.shutdown().await;
+
+    for text in [messages(&log).concat(), report.to_string()] {
+        assert!(
+            text.contains("exited abnormally: failed: boom (at "),
+            "{text}"
+        );
+        assert!(text.contains("tests/log.rs:"), "{text}");
+    }
 }
 
 #[derive(Debug)]

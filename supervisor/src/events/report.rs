@@ -37,7 +37,10 @@ impl fmt::Display for TreeEvent {
             Report::Started { generation, .. } => write!(f, "started, incarnation {generation}"),
             Report::Ignored { .. } => f.write_str("declined to start"),
             Report::StartFailed { reason, .. } => write!(f, "failed to start: {reason}"),
-            Report::Exited { reason, .. } => write_exit(f, reason, self.suspect.as_ref()),
+            Report::Exited { reason, .. } => {
+                f.write_str("exited: ")?;
+                write_reason(f, reason, self.suspect.as_ref())
+            }
 
             Report::Restarting { after, .. } if after.is_zero() => f.write_str("restarts"),
             Report::Restarting {
@@ -54,7 +57,8 @@ impl fmt::Display for TreeEvent {
 
             Report::Stopped { .. } => f.write_str("stopped"),
             Report::StoppedBadly { reason, .. } => {
-                write!(f, "was stopped, but exited abnormally: {reason}")
+                f.write_str("was stopped, but exited abnormally: ")?;
+                write_reason(f, reason, self.suspect.as_ref())
             }
 
             Report::Stalled {
@@ -82,13 +86,13 @@ impl fmt::Display for TreeEvent {
     }
 }
 
-/// Formats an exit, with the source location and the message that caused it if they are known.
-fn write_exit(
+/// Formats an exit reason, with its source location and the message that caused it, if known.
+fn write_reason(
     f: &mut fmt::Formatter<'_>,
     reason: &ExitReason,
     suspect: Option<&Suspect>,
 ) -> fmt::Result {
-    write!(f, "exited: {reason}")?;
+    write!(f, "{reason}")?;
     if let ExitReason::Failed(failure) = reason
         && let Some(location) = failure.user_location()
     {
@@ -139,9 +143,10 @@ pub struct ShutdownReport {
     /// The children that did not stop in time, in the order in which their deadlines expired.
     pub stalled: Vec<Stall>,
     /// The children that exited with an unexpected reason during the shutdown, with that reason.
+    /// The message that a child was handling is in its [`TreeEvent`] and in the log.
     pub ended_badly: Vec<(Arc<str>, ExitReason)>,
     /// The children that made a supervisor give up, each with the exceeded limit. They explain an
-    /// exit of the tree that was not requested.
+    /// exit of the tree that was not requested. A child in a subtree precedes that subtree.
     pub gave_up: Vec<(Arc<str>, Exceeded)>,
     /// The [spawned](crate::Tree::spawn) futures that were dropped before they had completed. One
     /// that should have completed is also in [`stalled`](Self::stalled) or
@@ -234,7 +239,8 @@ impl fmt::Display for ShutdownReport {
             .iter()
             .filter(|(path, _)| namesakes.admit(path))
         {
-            write!(f, "\n{path} exited abnormally: {reason}")?;
+            write!(f, "\n{path} exited abnormally: ")?;
+            write_reason(f, reason, None)?;
         }
         namesakes.summarize(f, "exited abnormally")?;
 
