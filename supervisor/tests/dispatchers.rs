@@ -186,6 +186,22 @@ async fn own_thread_is_named_after_its_child_or_is_logged() {
 }
 
 #[tokio::test]
+async fn inherited_own_thread_is_logged_if_it_is_ignored() {
+    for kind in KINDS {
+        let in_subtree = |child: Child| {
+            let subtree = Supervisor::one_for_one("sub").child(child);
+            Child::from(subtree).dispatcher(Dispatcher::OwnThread)
+        };
+        let outcome = run(&System::new("test"), kind, in_subtree).await;
+        assert_eq!(
+            outcome.is_ignored,
+            matches!(kind, "join" | "custom"),
+            "{kind}"
+        );
+    }
+}
+
+#[tokio::test]
 async fn setting_of_an_actor_is_logged_for_any_other_kind() {
     let settings: [fn(Child) -> Child; 4] = [
         |child| child.mailbox(Mailbox::bounded(1)),

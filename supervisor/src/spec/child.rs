@@ -260,7 +260,9 @@ impl Child {
     ///
     /// The dispatcher of a subtree or a pool applies to all descendants that have none of their
     /// own. With [`Dispatcher::OwnThread`], each actor and task then has a thread, but the one-shot
-    /// futures stay on the runtime. The supervisor itself stays where its parent runs.
+    /// futures stay on the runtime. The supervisor itself stays where its parent runs. A
+    /// descendant that cannot have a thread, such as a [`join_handle`](Self::join_handle), logs a
+    /// warning.
     pub fn dispatcher(mut self, dispatcher: Dispatcher) -> Self {
         self.options.dispatcher = dispatcher;
         self
@@ -318,8 +320,14 @@ impl Child {
 }
 
 impl Child {
-    /// Logs each setting that this kind of child cannot honor.
-    pub(crate) fn warn_of_ignored_settings(&self, path: &str, log: &TreeLog) {
+    /// Logs each setting that this kind of child cannot honor. `dispatcher` is the child's own or
+    /// the inherited one.
+    pub(crate) fn warn_of_ignored_settings(
+        &self,
+        dispatcher: &Dispatcher,
+        path: &str,
+        log: &TreeLog,
+    ) {
         let warn = |setting, reason| warn_of_ignored(log, path, setting, reason);
         let options = &self.options;
         let recycle = self.spec.recycle();
@@ -358,14 +366,14 @@ impl Child {
             }
         }
 
-        if options.dispatcher == Dispatcher::OwnThread {
-            if options.has_foreign_tasks {
-                let reason = "other code spawns its tasks; use a named dispatcher";
-                warn("Dispatcher::OwnThread", reason);
-            } else if options.is_server {
-                let reason = "its connections outlive that thread; use a named dispatcher";
-                warn("Dispatcher::OwnThread", reason);
-            }
+        // A server that inherits `OwnThread` honors it: a subtree's setting excludes one-shot
+        // futures, such as connections.
+        if options.has_foreign_tasks && *dispatcher == Dispatcher::OwnThread {
+            let reason = "other code spawns its tasks; use a named dispatcher";
+            warn("Dispatcher::OwnThread", reason);
+        } else if options.is_server && options.dispatcher == Dispatcher::OwnThread {
+            let reason = "its connections outlive that thread; use a named dispatcher";
+            warn("Dispatcher::OwnThread", reason);
         }
     }
 }

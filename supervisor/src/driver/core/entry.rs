@@ -73,11 +73,11 @@ impl ChildEntry {
             path: Arc::clone(&path),
             log: cell.log.clone(),
         });
-        child.warn_of_ignored_settings(&path, &cell.log);
         let mut options = child.options.clone();
         if options.dispatcher == Dispatcher::Caller {
             options.dispatcher = cell.dispatcher.clone();
         }
+        child.warn_of_ignored_settings(&options.dispatcher, &path, &cell.log);
         let context = ChildContext {
             system: cell.system.clone(),
             path,
