@@ -7,7 +7,7 @@ use std::{
     future::ready,
     panic::{AssertUnwindSafe, catch_unwind},
     pin::Pin,
-    sync::{Arc, Weak},
+    sync::{self, Arc, Weak},
     task::{self, Poll, Waker},
     time::Duration,
 };
@@ -18,7 +18,7 @@ use tokio::{
     task::{JoinSet, coop::unconstrained},
     time::{Instant, timeout},
 };
-use treewarden_base::{join::join_all, task::reporting};
+use treewarden_base::{join::join_all, sync::MutexExt, task::reporting};
 use treewarden_cluster::{Node, groups::Address, remote::RemoteMessage};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply};
 use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext, Tree};
@@ -151,6 +151,7 @@ pub enum Refusal {
 ///
 /// Like any supervisor, a host starts or stops one child at a time. Other requests wait for a slow
 /// start for half of their timeout, and are then rejected. Behind a slow stop, they can time out.
+/// A request to start a child that is already running or starting keeps waiting, and can time out.
 /// The items of a node that is down also stop one by one, after the current start or stop. A start
 /// that never finishes blocks the host, so give a [start timeout](Child::start_timeout) to children
 /// that wait for something when they start.
@@ -190,11 +191,12 @@ async fn serve(
         .await?;
     last_tree.set(&tree);
 
+    let children = SharedChildren::default();
     let books = Books {
         tree: tree.clone(),
         node: Arc::downgrade(&node),
         kinds,
-        children: PlacedChildren::default(),
+        children: children.clone(),
         terms: Terms::default(),
         last_failure: None,
     };
@@ -202,6 +204,7 @@ async fn serve(
     let mut tree = TreeGuard::new(tree);
     let actor = HostActor {
         books: books.clone(),
+        children,
         starting: starts::publish(&node),
         orders: JoinSet::new(),
     };
@@ -287,6 +290,7 @@ impl Drop for ActorGuard {
 struct HostActor {
     /// The host's state. The request that is being executed holds the lock.
     books: Arc<Mutex<Books>>,
+    children: SharedChildren,
     /// The ID of the child that is being started.
     starting: watch::Sender<Option<String>>,
     orders: JoinSet<()>,
@@ -302,7 +306,8 @@ impl Actor for HostActor {
 
         // Each request gets a task, so that it can time out while it waits for a slow start.
         let shared = self.books.clone();
-        let books = enqueue(shared.clone());
+        let mut books = enqueue(shared.clone());
+        let children = self.children.clone();
         let starting = self.starting.clone();
         let deadline = cx.message().and_then(MessageContext::deadline);
         self.orders.spawn(reporting(async move {
@@ -311,13 +316,13 @@ impl Actor for HostActor {
                 Order::Start { start, reply } => {
                     let start =
                         start.with_arguments(Arguments::from_postcard(start.arguments.clone()));
-                    reply.send(start_in_turn(books, &starting, start, deadline).await);
+                    reply.send(start_in_turn(books, &children, &starting, start, deadline).await);
                 }
                 Order::StartWith { start, reply } => {
-                    reply.send(start_in_turn(books, &starting, start, deadline).await);
+                    reply.send(start_in_turn(books, &children, &starting, start, deadline).await);
                 }
                 Order::Stop { id, reply } => {
-                    let turn = turn(books, &starting, &id, deadline).await;
+                    let turn = turn(&mut books, &starting, &id, deadline).await;
                     // A `bool` cannot express a refusal. A refused or late request therefore drops
                     // `reply`, and the caller must treat the outcome as unknown.
                     if let Ok(mut books) = turn
@@ -327,7 +332,7 @@ impl Actor for HostActor {
                     }
                 }
                 Order::StopInTerm { id, term, reply } => {
-                    let turn = turn(books, &starting, &id, deadline).await;
+                    let turn = turn(&mut books, &starting, &id, deadline).await;
                     reply.send(match turn {
                         Ok(mut books) => {
                             // After the deadline, the controller may have changed its plan, so a
@@ -350,6 +355,9 @@ impl Actor for HostActor {
     }
 }
 
+/// The table of the children. A request can read it while it waits for its turn.
+type SharedChildren = Arc<sync::Mutex<PlacedChildren>>;
+
 /// A place in the queue for the host's state.
 type Queued = Pin<Box<dyn Future<Output = OwnedMutexGuard<Books>> + Send>>;
 
@@ -368,13 +376,21 @@ fn enqueue(books: Arc<Mutex<Books>>) -> Queued {
 
 /// Starts a child once the earlier requests are done.
 async fn start_in_turn(
-    books: Queued,
+    mut queued: Queued,
+    children: &SharedChildren,
     starting: &watch::Sender<Option<String>>,
     start: Start,
     deadline: Option<Instant>,
 ) -> Result<Address, Refusal> {
     let arrived_at = Instant::now();
-    let mut books = turn(books, starting, &start.id, deadline).await?;
+    let is_running = || children.locked().get(&start.id).is_some();
+    let mut books = match turn(&mut queued, starting, &start.id, deadline).await {
+        Ok(books) => books,
+        // After a refusal, the caller would start a second instance elsewhere. The request keeps its
+        // place instead of replying now, because an earlier request may still stop the child.
+        Err(_) if is_running() => queued.await,
+        Err(busy) => return Err(busy),
+    };
 
     // Another attempt could outlast this request too, and its caller would never get a result.
     if let Some(failure) = &books.last_failure
@@ -431,14 +447,14 @@ impl Drop for StartGuard<'_> {
 /// rejected, so that the caller has time to try elsewhere. A request for the child that is starting
 /// keeps waiting, and gets the result of that start.
 async fn turn(
-    mut books: Queued,
+    books: &mut Queued,
     starting: &watch::Sender<Option<String>>,
     id: &str,
     deadline: Option<Instant>,
 ) -> Result<OwnedMutexGuard<Books>, Refusal> {
     if let Some(deadline) = deadline {
         let patience = deadline.saturating_duration_since(Instant::now()) / 2;
-        if let Ok(books) = timeout(patience, &mut books).await {
+        if let Ok(books) = timeout(patience, &mut *books).await {
             return Ok(books);
         }
         if let Some(other) = starting.borrow().as_ref().filter(|other| *other != id) {
@@ -455,7 +471,7 @@ struct Books {
     tree: Tree,
     node: Weak<Node>,
     kinds: Kinds,
-    children: PlacedChildren,
+    children: SharedChildren,
     terms: Terms,
     last_failure: Option<FailedStart>,
 }
@@ -491,7 +507,7 @@ impl Books {
         }
 
         // A repeated request must learn that its child runs, even if the host would now refuse it.
-        if let Some(child) = self.children.get(&start.id) {
+        if let Some(child) = self.children.locked().get(&start.id) {
             // A controller would take that child for its replica, and never find it in the group.
             if controller.is_some() && child.controller.is_none() {
                 let reason = "a child that was started manually has the same ID".to_owned();
@@ -561,7 +577,7 @@ impl Books {
             Ok(actor) => {
                 let address = actor.address.clone();
                 let key = handle.key();
-                self.children.insert(
+                self.children.locked().insert(
                     start.id,
                     Placed {
                         key,
@@ -584,7 +600,7 @@ impl Books {
     }
 
     async fn stop_items(&mut self) {
-        let items = self.children.remove_items();
+        let items = self.children.locked().remove_items();
         if !items.is_empty() {
             tracing::warn!(
                 items = items.len(),
@@ -602,7 +618,7 @@ impl Books {
         let is_removed = |started_by: &str, id: &str| {
             is_same_controller(started_by, controller) && !items.contains(id)
         };
-        let removed = self.children.ids_of_items(is_removed);
+        let removed = self.children.locked().ids_of_items(is_removed);
         if !removed.is_empty() {
             tracing::info!(
                 controller,
@@ -622,7 +638,7 @@ impl Books {
     }
 
     async fn stop(&mut self, id: &str) -> bool {
-        let Some(Placed { key, .. }) = self.children.remove(id) else {
+        let Some(Placed { key, .. }) = self.children.locked().remove(id) else {
             return false;
         };
         // An error means that the child has already exited.

@@ -244,3 +244,41 @@ fn drain_needs_no_link_to_its_own_node() {
         assert_eq!(remaining, Ok(Ok(1)));
     });
 }
+
+#[test]
+fn repeated_start_of_a_running_child_is_not_refused_by_a_busy_host() {
+    let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.on(0, async |program| {
+        let kinds = Kinds::new().actor::<Job, Duration>("slow", |id, time| {
+            Child::actor(id, move |_| async move {
+                sleep(time).await;
+                Ok(Tidy::default())
+            })
+        });
+        let node = program.node;
+        let host = host("host", node.clone(), kinds);
+        program.tree.start_child(host).await.unwrap();
+
+        let me = node.id();
+        let error_of = async |id, time: Duration, limit| {
+            let started = start::<Job>(&node, &me, "slow", id, &time, limit).await;
+            started.unwrap_err()
+        };
+        for (id, time) in [("x", 2 * SECOND), ("y", 10 * SECOND)] {
+            let error = error_of(id, time, SECOND).await;
+            assert!(matches!(error, StartError::NoAnswer(_)), "{error}");
+            sleep(2 * SECOND).await;
+        }
+
+        // `x` runs, and `y` is still starting.
+        let error = error_of("z", SECOND, SECOND).await;
+        let is_refused = matches!(error, StartError::Refused(Refusal::Failed { .. }));
+        assert!(is_refused, "{error}");
+        let error = error_of("x", SECOND, SECOND).await;
+        assert!(matches!(error, StartError::NoAnswer(_)), "{error}");
+        let error = error_of("x", SECOND, 8 * SECOND).await;
+        let runs = matches!(error, StartError::Refused(Refusal::AlreadyRunning { .. }));
+        assert!(runs, "{error}");
+    });
+}
