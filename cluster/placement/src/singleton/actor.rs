@@ -59,6 +59,9 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   not begun go to the next holder, and tells that are left over become dead letters.
 ///   An actor that exits or waits for its restart is not restarted, which ends that time early.
 ///   Its own calls to the name do not wait for the next holder.
+/// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
+///   own node, because such a tell goes directly into the mailbox. Its caller then gets `NoReply`.
+///   To pass on a request whose reply the singleton defers, ask the singleton and relay the answer.
 /// - When a node stops and no other node can take the singleton, the calls of that node fail with
 ///   `NoReceiver` instead of waiting.
 /// - When the holder crashes or is cut off, the asks that were sent to it fail with an error that is
