@@ -440,9 +440,19 @@ impl SingletonElection {
         !self.other_holders().is_empty()
     }
 
-    /// Returns why no member runs the singleton, or `None` if one does or may do so.
+    fn is_unreachable(&self, node: &NodeId) -> bool {
+        let member = self.agent.member(node.name.as_str());
+        member.is_some_and(|member| member.state == State::Unreachable)
+    }
+
+    /// Returns why no reachable member runs the singleton, or `None` if one does or may do so.
     fn cause_of_vacancy(&self) -> Option<String> {
-        if self.is_running || *self.leaving.borrow() > 0 || self.runs_elsewhere() {
+        if self.is_running || *self.leaving.borrow() > 0 {
+            return None;
+        }
+        // The last record of a member that has crashed still lists the singleton as running.
+        let holders = self.other_holders();
+        if !holders.iter().all(|holder| self.is_unreachable(holder)) {
             return None;
         }
         // The component that has created an internal singleton reports the effect in its own terms.
@@ -452,6 +462,9 @@ impl SingletonElection {
         // A node that is down gets no gossip, and the health check of membership reports it.
         if self.agent.state().is_down() {
             return None;
+        }
+        if let Some(holder) = holders.first() {
+            return Some(format!("the holder, {holder}, is unreachable"));
         }
         if !self.has_joined() {
             return Some("this node has not joined a cluster through its seeds".to_owned());
@@ -463,13 +476,13 @@ impl SingletonElection {
             });
         };
 
-        let member = self.agent.member(first.name.as_str());
-        if member.as_ref().map(|member| member.state) == Some(State::Unreachable) {
+        if self.is_unreachable(&first) {
             return Some(format!("the oldest candidate, {first}, is unreachable"));
         }
         if self.may_have_hidden_holder(&first) {
             return None;
         }
+        let member = self.agent.member(first.name.as_str());
         if member.is_some_and(|member| self.participation(&member) == Participation::Unknown) {
             // A node of an earlier release waits for every older member, candidate or not.
             let oldest = self.agent.look_by_age(|members| {

@@ -116,3 +116,20 @@ fn holder_whose_list_does_not_fit_is_not_reported_as_missing() {
     assert_eq!(cluster.holder(), Some(1));
     assert_eq!(cluster.problems(2, "singleton/leader"), [""; 0]);
 }
+
+#[test]
+fn unreachable_holder_is_reported_as_a_vacancy() {
+    let mut cluster = Cluster::new(1, 2, Duration::ZERO);
+    cluster.start(0, Kind::Candidate);
+    cluster.run_for(SECOND);
+    cluster.start(1, Kind::Candidate);
+    cluster.run_until("the first term", |cluster| cluster.holder() == Some(0));
+    cluster.run_for(5 * SECOND);
+
+    // One of two members is no majority, so the holder is never declared down.
+    cluster.kill(0);
+    cluster.run_for(40 * SECOND);
+    let problems = cluster.problems(1, "singleton/leader").concat();
+    assert!(problems.contains("the holder, "), "{problems}");
+    assert!(problems.contains("is unreachable"), "{problems}");
+}
