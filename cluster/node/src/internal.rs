@@ -6,8 +6,8 @@ use treewarden_base::env::PerProcess;
 use treewarden_runtime::{Actor, ActorRef, System};
 
 pub use crate::groups::calls::keyed::{
-    BUCKET_PREFIX, BUCKETS, KeyedCall, OpenReplies, Turn, bucket_name, bucket_of, full_name,
-    shortened, turn_target,
+    BUCKET_PREFIX, BUCKETS, DroppedAsk, KeyedCall, OpenReplies, Turn, bucket_name, bucket_of,
+    dropped_ask_target, full_name, shortened, turn_target,
 };
 pub use crate::server::{Server, Serving};
 

@@ -16,7 +16,7 @@ use treewarden_base::{
     sync::MutexExt,
 };
 use treewarden_cluster::{
-    internal::{Server, Turn, bucket_of, turn_target},
+    internal::{DroppedAsk, Server, Turn, bucket_of, dropped_ask_target, turn_target},
     remote::RemoteMessage,
     singleton::{SingletonCommand, SingletonConfig, SingletonElection},
 };
@@ -84,6 +84,18 @@ pub(super) async fn serve<M: RemoteMessage>(
         None => turn.granted.send(()),
     });
     let _turns = turns.expose(node, &format!("keyed/{name}/turns"), &turn_target(name))?;
+
+    let for_drops = host.clone();
+    let drops = Server::new(move |DroppedAsk { key, ask }| {
+        if let Some(bucket) = for_drops.bucket_of(&key) {
+            bucket.actors.abandon(ask);
+        }
+    });
+    let _drops = drops.expose(
+        node,
+        &format!("keyed/{name}/drops"),
+        &dropped_ask_target(name),
+    )?;
 
     let forwarder = orders::forwarder(settings.clone());
     let _forwarder = forwarder.expose(

@@ -79,6 +79,26 @@ impl RemoteMessage for Turn {
     const VERSION: u32 = 1;
 }
 
+/// Returns the name under which each host of the keyed set `name` receives [`DroppedAsk`]s.
+pub fn dropped_ask_target(name: &str) -> String {
+    format!("~dropped/{name}")
+}
+
+/// The notice that a caller has dropped an ask without a timeout, for a bucket whose ingress actor
+/// accepts no more calls.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct DroppedAsk {
+    /// The key that was asked.
+    pub key: String,
+    /// The [number](KeyedCall::ask) of the ask.
+    pub ask: u64,
+}
+
+impl RemoteMessage for DroppedAsk {
+    const NAME: &'static str = "treewarden/keyed-dropped-ask";
+    const VERSION: u32 = 1;
+}
+
 /// A handle of all actors of a `treewarden::keyed::Keyed`. It is cheap to clone.
 pub struct KeyedHandle<M>(Arc<Keys<M>>);
 
@@ -316,12 +336,19 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
                 ..self.call(Some(question(reply)))
             });
 
-            let mut waiting = Waiting { route: self, ask };
+            let mut waiting = Waiting {
+                route: self,
+                ask,
+                ingress: None,
+            };
+            let note_holder = |ingress: &ClusterRef<KeyedCall<M>>| {
+                waiting.ingress = (ask != NO_ASK).then(|| ingress.clone());
+            };
             let answer = self
                 .bucket
-                .ask(terms, question, KeyedCall::shorten_timeout)
+                .ask(terms, question, KeyedCall::shorten_timeout, note_holder)
                 .await;
-            waiting.ask = NO_ASK;
+            waiting.ingress = None;
             answer.map_err(|error| match error {
                 RemoteAskError::NoReceiver { .. } => RemoteAskError::NoReceiver {
                     target: self.describe(),
@@ -337,22 +364,47 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
 struct Waiting<'a, M: RemoteMessage> {
     route: &'a OfKey<M>,
     ask: u64,
+    /// The receiver of the last attempt, while a drop needs a notice.
+    ingress: Option<ClusterRef<KeyedCall<M>>>,
+}
+
+impl<M: RemoteMessage> Waiting<'_, M> {
+    /// Sends the notice to the host of `ingress`, which receives it until its handover has ended.
+    fn notify_host(&self, ingress: &ClusterRef<KeyedCall<M>>) {
+        let groups = &self.route.bucket.groups;
+        let Some(links) = groups.directory.links() else {
+            return;
+        };
+        let node = match ingress {
+            ClusterRef::Local(_) => links.id(),
+            ClusterRef::Remote(ingress) => ingress.node().clone(),
+        };
+        let host = links.remote::<DroppedAsk>(&node, &dropped_ask_target(&self.route.name));
+        let notice = DroppedAsk {
+            key: self.route.key.to_string(),
+            ask: self.ask,
+        };
+
+        // Without the notice, the handover still ends at its timeout.
+        groups.detach(async move { _ = host.tell(notice).await });
+    }
 }
 
 impl<M: RemoteMessage> Drop for Waiting<'_, M> {
     fn drop(&mut self) {
-        if self.ask == NO_ASK {
+        let Some(ingress) = self.ingress.take() else {
+            return;
+        };
+        if matches!(&ingress, ClusterRef::Remote(ingress) if !ingress.is_connected()) {
             return;
         }
-        let holder = match self.route.bucket.running_holder() {
-            Some(ClusterRef::Remote(holder)) if !holder.is_connected() => return,
-            Some(holder) => holder,
-            None => return,
-        };
+        if self.route.bucket.running_holder().as_ref() != Some(&ingress) {
+            return self.notify_host(&ingress);
+        }
 
         // The notice takes the way of the ask, so it cannot arrive first. A drop cannot wait for
         // capacity.
-        let _ = holder.try_tell(KeyedCall {
+        let _ = ingress.try_tell(KeyedCall {
             ask: self.ask,
             ..self.route.call(None)
         });

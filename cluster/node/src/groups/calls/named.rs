@@ -278,11 +278,13 @@ impl<M: RemoteMessage> Named<M> {
     /// stopped or has no link, waits for a holder again and repeats the request.
     ///
     /// If the ask has a deadline, `note_deadline` gets it with the message of each attempt.
+    /// `note_holder` gets the receiver of each attempt.
     pub(super) async fn ask<T: Send + 'static>(
         self: &Arc<Self>,
         terms: AskTerms,
         question: Question<'_, M, T>,
         note_deadline: fn(&mut M, Instant),
+        mut note_holder: impl FnMut(&ClusterRef<M>),
     ) -> Result<T, RemoteAskError> {
         // This deadline limits only the waits for a holder. The reply is awaited under `terms`,
         // which may have no deadline.
@@ -322,6 +324,8 @@ impl<M: RemoteMessage> Named<M> {
                 }
                 message
             };
+
+            note_holder(&holder.actor);
 
             // A holder that hands over waits for the asks that it has accepted.
             let pending = holder.asks.clone().map(LocalAsks::begin);

@@ -117,7 +117,7 @@ impl<M: RemoteMessage> Actors<M> {
     }
 
     /// Records that the caller of an ask has dropped it.
-    fn abandon(&self, ask: u64) {
+    pub(in crate::keyed) fn abandon(&self, ask: u64) {
         let mut state = self.state.locked();
         state.dropped_asks.insert(ask);
         if state.dropped_asks.len() >= DROPPED_ASKS_MAX {

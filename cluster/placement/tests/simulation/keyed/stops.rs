@@ -195,3 +195,21 @@ fn holder_that_is_cut_off_in_its_handover_stops_before_its_successor() {
         assert!(overlaps.is_empty(), "singleton: {is_singleton}, {orders:?}");
     }
 }
+
+#[test]
+fn ask_that_is_dropped_in_a_handover_delays_it_no_longer() {
+    for order in [Stop::TreeFirst, Stop::NodeFirst] {
+        // The caller is the host itself, its successor, or a node without actors.
+        for (hosts, caller) in [(1, 0), (1, 1), (2, 0), (2, 1), (2, 2)] {
+            let mut game = Game::with_caller(hosts);
+            let key = game.locate_all(caller, 100).iter().position(|it| *it == 0);
+            let room = game.rooms(caller).of(key.unwrap());
+            let _asking = game.cluster.spawn(caller, async move {
+                let asking = room.ask(|reply| Msg::Defer(600 * SECOND, reply));
+                tokio::time::timeout(SECOND, asking).await.is_err()
+            });
+            game.cluster.run_for(SECOND / 10);
+            game.stop_promptly(1, order);
+        }
+    }
+}
