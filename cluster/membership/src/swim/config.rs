@@ -101,6 +101,10 @@ pub struct Config {
     /// How long a leaving member keeps running to gossip its leave.
     pub leave_linger: Duration,
     /// The maximum size of a packet in bytes.
+    ///
+    /// If datagrams are encrypted, the size includes 74 bytes of overhead, and must be between 1,174
+    /// and 65,074. Otherwise it must be between 1,100 and 65,000. [`validate`](Self::validate) checks
+    /// the range without encryption, and an agent checks the range that applies to it.
     pub packet_bytes_max: usize,
     /// The maximum number of members in the table. If it is full, a joiner takes the row of the
     /// member that has been down the longest, and is rejected if there is none.
@@ -323,9 +327,9 @@ pub enum ConfigError {
     /// The probe timeout leaves no time for indirect probes.
     #[error("probe_timeout has to be below probe_interval, or no time is left for indirect probes")]
     TimeoutNotBelowInterval,
-    /// The packet size is outside the range of [`PACKET_BYTES_MIN`] to 65,000.
+    /// The packet size is outside the range of [`Config::packet_bytes_max`].
     #[error(
-        "packet_bytes_max is {bytes}; it must be between {PACKET_BYTES_MIN} and 65000, plus 74 bytes if datagrams are encrypted"
+        "packet_bytes_max is {bytes}; it must be between 1174 and 65074 if datagrams are encrypted, and otherwise between {PACKET_BYTES_MIN} and {PACKET_BYTES_MAX}"
     )]
     PacketSize {
         /// The configured size.

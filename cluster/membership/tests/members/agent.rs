@@ -553,7 +553,7 @@ async fn unauthenticated_tcp_stream_is_rejected() {
 }
 
 #[tokio::test]
-async fn error_for_a_packet_size_names_the_setting_and_the_overhead() {
+async fn error_for_a_packet_size_names_the_setting_and_its_range() {
     let with_size = |bytes| {
         let mut config = config("a", &[]);
         config.membership.packet_bytes_max = bytes;
@@ -565,10 +565,10 @@ async fn error_for_a_packet_size_names_the_setting_and_the_overhead() {
         error.contains(&format!("is {PACKET_BYTES_MIN};")),
         "{error}"
     );
-    assert!(
-        error.contains(&format!("plus {OVERHEAD_BYTES_MAX} ")),
-        "{error}"
-    );
+    let smallest = PACKET_BYTES_MIN + OVERHEAD_BYTES_MAX;
+    let largest = 65_000 + OVERHEAD_BYTES_MAX;
+    let range = format!("between {smallest} and {largest}");
+    assert!(error.contains(&range), "{error}");
     assert!(
         with_size(PACKET_BYTES_MIN + OVERHEAD_BYTES_MAX)
             .await
