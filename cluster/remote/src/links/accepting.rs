@@ -1,13 +1,14 @@
 //! Accepts connections, admits their dialers, and serves the newest link of each.
 
 use std::{
+    io,
     sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
 use tokio::{
     sync::{OwnedSemaphorePermit, watch},
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 use treewarden_base::sync::MutexExt;
 
@@ -17,7 +18,7 @@ use crate::{
         handshake::{self, Caller, Greeted, Local},
         pipe::{StopSender, stopped},
     },
-    counters::LinkCount,
+    counters::{LinkCount, WARNING_INTERVAL},
     error::LinkError,
     frame::{self, Frame, Refusal},
     inbound::{self, LinkEnvironment},
@@ -98,10 +99,33 @@ impl Shared {
     }
 }
 
+/// Logs the failures of `accept` at most once in an interval, because their cause usually lasts.
+#[derive(Default)]
+struct AcceptFailures {
+    warned_at: Option<Instant>,
+    /// The number of failures since the last warning.
+    count: u64,
+}
+
+impl AcceptFailures {
+    fn note(&mut self, error: &io::Error) {
+        self.count += 1;
+        if self
+            .warned_at
+            .is_none_or(|at| at.elapsed() >= WARNING_INTERVAL)
+        {
+            tracing::warn!(%error, failures = self.count, "a link could not be accepted");
+            self.warned_at = Some(Instant::now());
+            self.count = 0;
+        }
+    }
+}
+
 /// Accepts connections until the node shuts down.
 pub(super) async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
     let mut stop = shared.stop.subscribe();
     let mut is_stalled = false;
+    let mut failures = AcceptFailures::default();
     loop {
         let accepted = tokio::select! {
             accepted = transport.accept() => accepted,
@@ -110,7 +134,7 @@ pub(super) async fn accept(shared: Arc<Shared>, transport: Arc<dyn Transport>) {
         let arriving = match accepted {
             Ok(arriving) => arriving,
             Err(error) => {
-                tracing::warn!(%error, "a link could not be accepted");
+                failures.note(&error);
                 sleep(ACCEPT_PAUSE).await;
                 continue;
             }

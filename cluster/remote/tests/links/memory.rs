@@ -48,6 +48,8 @@ pub(crate) struct Network {
     relay: Option<NodeId>,
     /// Whether the other nodes can connect to each other.
     is_direct: Arc<AtomicBool>,
+    /// Whether `accept` fails, as it does without file descriptors.
+    is_exhausted: bool,
     /// The listeners, by port.
     listeners: Arc<Mutex<Vec<mpsc::UnboundedSender<Connection>>>>,
     carriers: Arc<Mutex<JoinSet<()>>>,
@@ -69,6 +71,7 @@ impl Network {
             send_buffer_bytes: CHUNK_BYTES,
             relay: None,
             is_direct: Arc::new(true.into()),
+            is_exhausted: false,
             listeners: Arc::default(),
             carriers: Arc::default(),
         }
@@ -82,6 +85,11 @@ impl Network {
 
     pub(crate) fn with_send_buffer(mut self, bytes: usize) -> Self {
         self.send_buffer_bytes = bytes;
+        self
+    }
+
+    pub(crate) fn exhausted(mut self) -> Self {
+        self.is_exhausted = true;
         self
     }
 
@@ -208,6 +216,9 @@ impl Transport for Port {
 
     fn accept(&self) -> Boxed<'_, io::Result<Box<dyn Arriving>>> {
         Box::pin(async {
+            if self.network.is_exhausted {
+                return Err(io::Error::other("too many open files"));
+            }
             let connection = self.incoming.lock().await.recv().await.unwrap();
             Ok(Box::new(Incoming(connection)) as Box<dyn Arriving>)
         })

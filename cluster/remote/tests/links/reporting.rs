@@ -115,3 +115,15 @@ async fn forwarded_reply_of_an_abandoned_request_gets_no_reply() {
     drop(Repeatable::new(&links, |own| Both(own, forwarded)).unwrap());
     assert_eq!(soon(answer).await, Ok(Err(AskError::NoReply)));
 }
+
+#[tokio::test(start_paused = true)]
+async fn failing_accept_is_logged_once_in_an_interval() {
+    let log = LogCapture::start(Level::WARN);
+    let _a = Network::new().exhausted().start("a", LinkConfig::default());
+    tokio::time::sleep(std::time::Duration::from_secs(15)).await;
+
+    let lines = log.take();
+    assert_eq!(lines.len(), 2);
+    let second = format!("{:?}", lines[1]);
+    assert!(second.contains("200"), "{second}");
+}
