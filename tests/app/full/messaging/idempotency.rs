@@ -33,6 +33,26 @@ fn repeated_call_returns_the_first_reply_also_after_a_crash() {
     });
 }
 
+#[test]
+fn repeated_call_waits_until_the_keys_are_loaded() {
+    simulate_small(async || {
+        let (mut app, _) = start_with(|config| config.database_url("postgres://simulated")).await;
+
+        // With these stored replies, the keys take longer to load than their entity.
+        act(&app, "a", [note("x".repeat(100_000))]).await;
+        for key in 0..50 {
+            let read = app.node(0).of("a").notes();
+            read.idempotency_key(format!("read {key}")).await.unwrap();
+        }
+        assert_eq!(append(&app, "a", "last").await, Ok(2));
+
+        let database = app.database().unwrap();
+        database.set_latency(Duration::from_millis(20));
+        crash(&mut app).await;
+        assert_eq!(append(&app, "a", "last").await, Ok(2));
+    });
+}
+
 /// Makes enough calls for several blocks of digests, and returns their replies.
 async fn append_many(app: &Cluster) -> Vec<usize> {
     let mut replies = Vec::new();
