@@ -254,7 +254,7 @@ impl AgentHandle {
         change(&mut metadata);
         let (reply, answer) = oneshot::channel();
         slot.send(Command::SetMetadata(metadata, turn, reply));
-        answer.await.map_err(|_| CallError::Stopped)?
+        self.wait_for_reply(answer).await?
     }
 
     /// Declares the current process of a member permanently down.
@@ -412,7 +412,21 @@ impl AgentHandle {
             .send(command(reply))
             .await
             .map_err(|_| CallError::Stopped)?;
-        answer.await.map_err(|_| CallError::Stopped)
+        self.wait_for_reply(answer).await
+    }
+
+    /// Waits until the driver has replied to a queued command, or has stopped.
+    ///
+    /// A command that races with the stop can enter the queue after the driver has dropped it. That
+    /// command, and with it the sender of the reply, then lives as long as this handle.
+    async fn wait_for_reply<R>(&self, mut answer: oneshot::Receiver<R>) -> Result<R, CallError> {
+        let reply = tokio::select! {
+            biased;
+            reply = &mut answer => reply.ok(),
+            // The driver may have replied and stopped since the first branch was polled.
+            () = self.commands.closed() => answer.try_recv().ok(),
+        };
+        reply.ok_or(CallError::Stopped)
     }
 }
 

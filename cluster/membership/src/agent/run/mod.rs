@@ -140,10 +140,12 @@ impl<T: DatagramTransport> Driver<T> {
         drop(self.transport);
         drop(self.conduct.sockets);
         self.conduct.streams.end().await;
-        drop(commands);
         for waiting in leaving {
             let _ = waiting.send(Ok(()));
         }
+
+        // The queue closes last, because callers then stop waiting for their replies.
+        drop(commands);
     }
 
     /// Runs due timers, after handling the received packets, which may refute a suspicion.
