@@ -7,7 +7,7 @@ use treewarden_base::lease::Lease;
 use treewarden_cluster::agent::AgentError;
 use treewarden_cluster::membership::State;
 use treewarden_cluster::node::{NodeError, Rejoin};
-use treewarden_cluster::partition::LeaseMajority;
+use treewarden_cluster::partition::{LeaseMajority, SideLease};
 use treewarden_cluster::transport::Gate;
 use treewarden_cluster::{Node, NodeConfig};
 use treewarden_runtime::System;
@@ -127,4 +127,22 @@ async fn lease_outlasts_the_wait_of_a_minority() {
     let config = config("a").policy(policy).partition_by_lease(Server::new());
     let text = format!("{:?}", config.into_membership_alone().unwrap().lease);
     assert!(text.contains("ttl: 240s"), "{text}");
+}
+
+#[tokio::test]
+async fn explicit_lease_sets_the_name_and_the_ttl() {
+    let server = Server::new();
+    let mine = || SideLease::new(server.clone(), "mine", Duration::from_secs(300));
+    for config in [
+        config("a").partition_by_lease(server.clone()).lease(mine()),
+        config("a").lease(mine()).partition_by_lease(server.clone()),
+    ] {
+        let agent = config.into_membership_alone().unwrap();
+        assert!(agent.policy.needs_lease());
+        let text = format!("{:?}", agent.lease);
+        assert!(
+            text.contains("mine") && text.contains("ttl: 300s"),
+            "{text}"
+        );
+    }
 }

@@ -223,8 +223,8 @@ impl NodeConfig {
     /// times the period for which the view must be stable, at least four times
     /// [`minority_waits`](LeaseMajority::minority_waits), and at least 40 seconds on a LAN. With the
     /// preset's failure detection, that is long enough for all sides to request the lease. If the
-    /// side with the lease dies within that time, no side survives. For another name or TTL, pass a
-    /// [`SideLease`] to [`lease`](Self::lease).
+    /// side with the lease dies within that time, no side survives. For another name or TTL, also
+    /// pass a [`SideLease`] to [`lease`](Self::lease), which takes precedence over this lease.
     pub fn partition_by_lease(mut self, lease: Arc<dyn lease::Lease>) -> Self {
         self.partition_lease = Some(lease);
         self
@@ -233,6 +233,9 @@ impl NodeConfig {
     /// Sets the arbiter of a partition policy that needs one, such as [`LeaseMajority`]. To use an
     /// ordinary [lease](treewarden_base::lease), call
     /// [`partition_by_lease`](Self::partition_by_lease).
+    ///
+    /// This does not select a policy, and the default policy never requests a lease. Also call
+    /// [`policy`](Self::policy) or `partition_by_lease`, in any order.
     pub fn lease(mut self, lease: impl Lease + 'static) -> Self {
         self.lease = Some(Arc::new(lease));
         self
@@ -490,7 +493,7 @@ impl NodeConfig {
             let window = stable_after.max(of_policy.unwrap_or_default());
             let ttl = capped(window.saturating_mul(SIDE_LEASE_FACTOR));
             let lease = SideLease::new(lease, name, ttl);
-            self.lease = Some(Arc::new(lease));
+            self.lease.get_or_insert(Arc::new(lease));
         }
 
         let defaults = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
