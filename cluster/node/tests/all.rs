@@ -21,6 +21,7 @@ mod partition_by_lease;
 mod released;
 #[cfg(feature = "file")]
 mod released_files;
+mod secrets;
 mod singleton;
 
 use treewarden_test_support::lease_server as server;

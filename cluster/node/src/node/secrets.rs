@@ -14,6 +14,7 @@ use treewarden_runtime::{Failure, HealthProblem, Severity, SystemEvent};
 
 use super::{Inner, link_keys};
 use crate::{
+    agent::CallError,
     datagram::{Key, Keyring},
     membership::Metadata,
     transport::Credentials,
@@ -42,8 +43,9 @@ pub(super) fn renewed_until(metadata: &Metadata) -> Option<Duration> {
     Some(Duration::from_secs(seconds.into()))
 }
 
-/// Starts a task for each kind of secret that comes from files, which reloads it until the node is
-/// dropped. Also registers a health check for the expiry of the certificate.
+/// Starts a task for each kind of secret that comes from files, which reloads it until the node has
+/// stopped. Also publishes the expiry of a renewed certificate, and registers a health check for
+/// the expiry.
 ///
 /// `keys` are the gossip keys in use, with which each version of `key_file` is compared.
 pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyring) {
@@ -63,7 +65,7 @@ pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyr
     };
     let weak = Arc::downgrade(node);
     node.system.health().add(move || {
-        let node = weak.upgrade()?;
+        let node = running(&weak)?;
         let credentials = node.credentials.as_ref()?;
         let starts = credentials.starts_at().unwrap_or_default();
         let reason = credentials
@@ -76,16 +78,24 @@ pub(super) fn watch(node: &Arc<Inner>, key_file: Option<PathBuf>, mut keys: Keyr
         Some(reason.map(problem).into_iter().collect())
     });
 
+    let initial_expiry = credentials.ends_at();
+    task::detach(keep_expiry_published(Arc::downgrade(node), initial_expiry));
+
     // Credentials from memory can expire too, but there is nothing to reload.
     if credentials.has_files() {
         let mut status = Status::new(node, "certificates");
         task::detach(async move {
             while status.next_check().await {
-                let result = reload_certificates(&status.node, &credentials).await;
+                let result = reload_certificates(&credentials).await;
                 status.record(result.map_err(|error| error.to_string()));
             }
         });
     }
+}
+
+/// Returns the node unless it has stopped. A program can keep the handle of a stopped node.
+fn running(node: &Weak<Inner>) -> Option<Arc<Inner>> {
+    node.upgrade().filter(|node| !node.agent.has_stopped())
 }
 
 fn component(node: &Inner) -> String {
@@ -100,16 +110,9 @@ fn expiry(starts: Duration, ends: Duration, now: Duration) -> Option<&'static st
     }
 }
 
-async fn reload_certificates(
-    node: &Weak<Inner>,
-    credentials: &Credentials,
-) -> Result<bool, Failure> {
+async fn reload_certificates(credentials: &Credentials) -> Result<bool, Failure> {
     let shared = credentials.clone();
-    let has_changed = task::spawn_blocking(move || shared.reload()).await??;
-    if has_changed && let Some(node) = node.upgrade() {
-        publish_expiry(&node).await;
-    }
-    Ok(has_changed)
+    Ok(task::spawn_blocking(move || shared.reload()).await??)
 }
 
 impl super::Node {
@@ -118,22 +121,57 @@ impl super::Node {
     pub async fn renew_credentials(&self, renewed: &Credentials) {
         if let Some(credentials) = &self.inner.credentials {
             credentials.replace(renewed);
-            publish_expiry(&self.inner).await;
+            // `keep_expiry_published` retries after a failure, and logs it.
+            let _ = publish_expiry(&self.inner).await;
         }
     }
 }
 
-async fn publish_expiry(node: &Inner) {
-    if let Some(ends) = node.certificate_ends() {
-        let publishing = node.agent.change_metadata(move |metadata| {
-            metadata
-                .values
-                .insert(RENEWED_UNTIL.into(), ends.as_secs().to_string());
-        });
-        if let Err(error) = publishing.await {
-            tracing::warn!(%error, "failed to tell other nodes when the new certificate expires");
+/// Keeps the expiry of the certificate in the metadata, from its first change until the node stops.
+///
+/// The expiry is compared at each check, because the program can reload the credentials itself or
+/// replace the metadata, and the agent can refuse a change.
+async fn keep_expiry_published(node: Weak<Inner>, initial_expiry: Option<Duration>) {
+    let mut is_renewed = false;
+    let mut has_logged_refusal = false;
+    loop {
+        sleep(CHECK_EVERY).await;
+        let Some(node) = running(&node) else {
+            return;
+        };
+
+        // After a return to the initial certificate, open links may have seen the other one.
+        is_renewed |= node.certificate_ends() != initial_expiry;
+        if !is_renewed {
+            continue;
+        }
+
+        match publish_expiry(&node).await {
+            Ok(()) => has_logged_refusal = false,
+            // A node that is down publishes the expiry after it has rejoined.
+            Err(error) if !has_logged_refusal && !node.agent.state().is_down() => {
+                has_logged_refusal = true;
+                tracing::warn!(%error, "failed to tell other nodes when the new certificate expires; retrying");
+            }
+            Err(_) => {}
         }
     }
+}
+
+/// Writes the expiry of the certificate to the metadata, unless the metadata already has it.
+async fn publish_expiry(node: &Inner) -> Result<(), CallError> {
+    let Some(ends) = node.certificate_ends() else {
+        return Ok(());
+    };
+    let seconds = ends.as_secs().to_string();
+    if node.agent.metadata().values.get(RENEWED_UNTIL) == Some(&seconds) {
+        return Ok(());
+    }
+
+    let publish = |metadata: &mut Metadata| {
+        metadata.values.insert(RENEWED_UNTIL.into(), seconds);
+    };
+    node.agent.change_metadata(publish).await
 }
 
 async fn reload_keys(node: &Weak<Inner>, path: &Path, old: &mut Keyring) -> Result<bool, Failure> {
@@ -176,10 +214,12 @@ struct Status {
 impl Status {
     fn new(node: &Arc<Inner>, secret: &'static str) -> Self {
         let problem = Arc::new(Mutex::new(None));
-        let weak = Arc::downgrade(&problem);
-        node.system
-            .health()
-            .add(move || Some(weak.upgrade()?.locked().iter().cloned().collect()));
+        let weak_problem = Arc::downgrade(&problem);
+        let weak_node = Arc::downgrade(node);
+        node.system.health().add(move || {
+            running(&weak_node)?;
+            Some(weak_problem.upgrade()?.locked().iter().cloned().collect())
+        });
         Self {
             node: Arc::downgrade(node),
             secret,
@@ -188,10 +228,10 @@ impl Status {
         }
     }
 
-    /// Waits for the next check, and returns whether the node still exists.
+    /// Waits for the next check, and returns whether the node is still running.
     async fn next_check(&self) -> bool {
         sleep(CHECK_EVERY).await;
-        self.node.strong_count() > 0
+        running(&self.node).is_some()
     }
 
     /// Reports the result of one reload. `Ok(true)` means that the secret has changed.
@@ -200,7 +240,7 @@ impl Status {
     /// error. A success clears it.
     fn record(&mut self, result: Result<bool, String>) {
         let secret = self.secret;
-        let Some(node) = self.node.upgrade() else {
+        let Some(node) = running(&self.node) else {
             return;
         };
         let emit = |kind, severity, text: String| {
