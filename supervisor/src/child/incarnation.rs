@@ -105,6 +105,12 @@ impl Turn {
     }
 }
 
+/// Returns whether an incarnation has been killed. A kind checks that before it calls the
+/// program's factory, because the supervisor may have abandoned it while it waited for its turn.
+pub(super) fn is_killed(commands: &watch::Receiver<ChildCommand>) -> bool {
+    *commands.borrow() == ChildCommand::Kill
+}
+
 /// Waits for a command that is stronger than `last_command`. A dropped sender counts as a stop
 /// command.
 pub(super) async fn next_command(

@@ -14,7 +14,7 @@ use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure, Panic};
 
 use super::command::{ChildCommand, CommandSender};
-use super::incarnation::{IncarnationReporter, Turns, next_command};
+use super::incarnation::{IncarnationReporter, Turns, is_killed, next_command};
 use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
@@ -106,6 +106,10 @@ async fn run<E: Into<Failure>>(
     restart: Restart,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
+    if is_killed(&commands) {
+        return ExitReason::Killed;
+    }
+
     let spawned = catch_unwind(AssertUnwindSafe(|| (spawner.locked())()));
     let mut joined = match spawned {
         Ok(handle) => Joined(handle),

@@ -22,7 +22,7 @@ use treewarden_runtime::plumbing::log_drop_panic;
 use treewarden_runtime::{Dispatcher, ExitReason, Failure, Panic, System};
 
 use super::command::{ChildCommand, CommandSender};
-use super::incarnation::Turns;
+use super::incarnation::{Turns, is_killed};
 use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
 use crate::spec::{ChildContext, ChildKind};
@@ -40,6 +40,9 @@ pub(crate) enum Style {
     Future,
     /// A task that wraps a plain future, so that a missing dependency fails its start.
     WrappedFuture,
+    /// A task that wraps a spawned future. Its factory handles an early kill itself, because it
+    /// reports each future that does not complete.
+    Spawned,
 }
 
 /// Connects a task to its supervisor. The task uses it to report readiness and to learn when to
@@ -90,6 +93,16 @@ impl TaskContext {
     /// apply to a permanent child, whose normal exit would count as a failure.
     pub(crate) fn note_finished(&self) {
         self.readiness.0.is_finished.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns whether the task has been killed, so that its future is not polled again.
+    pub(crate) fn is_killed(&self) -> bool {
+        is_killed(&self.commands)
+    }
+
+    /// Returns whether the child is restarted even after it has returned `Ok`.
+    pub(crate) fn is_permanent(&self) -> bool {
+        self.readiness.0.is_permanent
     }
 
     /// Returns whether the task should stop, in which case [`cancelled`](Self::cancelled) resolves.
@@ -210,9 +223,9 @@ impl TaskKind {
         }
     }
 
-    /// Creates a kind whose task reports readiness and is notified when it should stop.
-    pub(crate) fn task(child: ChildContext, factory: Arc<Mutex<TaskFactory>>) -> Self {
-        Self::new(child, factory, Style::Task)
+    /// Creates the task of a spawned future.
+    pub(crate) fn spawned(child: ChildContext, factory: Arc<Mutex<TaskFactory>>) -> Self {
+        Self::new(child, factory, Style::Spawned)
     }
 
     /// How the latest incarnation ended.
@@ -224,7 +237,7 @@ impl TaskKind {
 impl ChildKind for TaskKind {
     fn kind(&self) -> Cow<'static, str> {
         match self.style {
-            Style::Task | Style::WrappedFuture => "task".into(),
+            Style::Task | Style::WrappedFuture | Style::Spawned => "task".into(),
             Style::Future => "future".into(),
         }
     }
@@ -381,6 +394,10 @@ async fn run(
     style: Style,
     readiness: &Readiness,
 ) -> ExitReason {
+    if style != Style::Spawned && is_killed(&commands) {
+        return ExitReason::Killed;
+    }
+
     let path = context.path().clone();
     // The lock is released before the future is polled, so incarnations of one blueprint do not
     // wait for each other.
@@ -397,7 +414,7 @@ async fn run(
 
     // A task is notified of a stop and keeps running. A plain future can only be dropped.
     let dropped_at = match style {
-        Style::Task | Style::WrappedFuture => ChildCommand::Kill,
+        Style::Task | Style::WrappedFuture | Style::Spawned => ChildCommand::Kill,
         Style::Future => ChildCommand::Stop,
     };
     let mut contexts_live = true;

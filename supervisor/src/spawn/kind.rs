@@ -3,7 +3,7 @@
 
 use std::borrow::Cow;
 use std::panic::Location;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 
 use futures_util::FutureExt;
 use tokio::sync::oneshot;
@@ -101,11 +101,34 @@ impl Drop for Unfinished {
     }
 }
 
+/// Keeps a server of `Tree::serve` in the tree after its listener has ended, until its connections
+/// have too. They could not be stopped by its name otherwise.
+async fn outlast_connections(cx: TaskContext, server: &Serving, ending: &Weak<Mutex<Ending>>) {
+    let connections = server.connections();
+    if connections.is_empty() || cx.is_cancelled() || cx.is_permanent() {
+        return;
+    }
+
+    // The accept loop is done, so no stop leads to a restart. Its handle must not wait, because the
+    // program may begin the shutdown that ends the connections only afterwards.
+    cx.note_finished();
+    server.release_listener(cx.path());
+    if let Some(ending) = ending.upgrade() {
+        ending.locked().tell(Some(ExitReason::Normal));
+    }
+
+    tokio::select! {
+        biased;
+        () = cx.cancelled() => {}
+        () = connections.drained() => {}
+    }
+}
+
 pub(super) struct SpawnedKind {
     /// `None` once the child is retired.
     task: Option<TaskKind>,
     control: Arc<Control>,
-    ending: Option<Ending>,
+    ending: Option<Arc<Mutex<Ending>>>,
     blame: Blame,
 }
 
@@ -126,6 +149,11 @@ impl SpawnedKind {
         if let Some(serving) = &recipe.serving {
             control.serving.get_or_init(|| serving.clone());
         }
+        let ending = ending.map(|ending| Arc::new(Mutex::new(ending)));
+        let served = recipe
+            .serving
+            .clone()
+            .zip(ending.as_ref().map(Arc::downgrade));
 
         let start = move |cx: TaskContext| -> TaskFuture {
             // Otherwise a panic in `make` would be a failed start, which is not retried.
@@ -139,7 +167,24 @@ impl SpawnedKind {
                 });
             }
 
+            // The supervisor may have abandoned this incarnation, so no code of the program runs.
+            if cx.is_killed() {
+                log.note_dropped(cx.path());
+                return Box::pin(std::future::pending());
+            }
+
             let future = (recipe.make.locked())(cx.clone());
+            let future = match served.clone() {
+                Some((server, ending)) => {
+                    let cx = cx.clone();
+                    Box::pin(async move {
+                        future.await?;
+                        outlast_connections(cx, &server, &ending).await;
+                        Ok(())
+                    })
+                }
+                None => future,
+            };
 
             // The guard reports the future as dropped, unless the future completes.
             let unfinished = Unfinished(Some((log.clone(), cx.path().clone())));
@@ -163,7 +208,7 @@ impl SpawnedKind {
         };
 
         Box::new(SpawnedKind {
-            task: Some(TaskKind::task(context, Arc::new(Mutex::new(start)))),
+            task: Some(TaskKind::spawned(context, Arc::new(Mutex::new(start)))),
             control,
             ending,
             blame,
@@ -215,9 +260,9 @@ impl ChildKind for SpawnedKind {
     fn mark(&mut self, state: AddressState) {
         // The supervisor has exited, and its next incarnation will not have this child.
         if state == AddressState::Stopped
-            && let (Some(ending), Some(task)) = (&mut self.ending, &self.task)
+            && let (Some(ending), Some(task)) = (&self.ending, &self.task)
         {
-            ending.tell(task.last_exit());
+            ending.locked().tell(task.last_exit());
         }
     }
 
@@ -234,8 +279,8 @@ impl ChildKind for SpawnedKind {
                 last_exit = Some(ExitReason::Panicked(panic.clone()));
                 blame.blame(panic);
             }
-            if let Some(mut ending) = ending {
-                ending.tell(last_exit);
+            if let Some(ending) = ending {
+                ending.locked().tell(last_exit);
             }
         });
     }

@@ -115,6 +115,8 @@ impl Tree {
     /// - **When only the server is stopped**, the connections have the same time.
     ///   [`terminate_child`](Self::terminate_child) and a [plan](crate::ShutdownPlan::child) wait for
     ///   them, so a handler must not await the stop of its own server.
+    /// - **When the listener has no more connections**, the handle resolves. The server stays in
+    ///   the tree until its open connections have ended, so that they can still be stopped.
     /// - **In a group restart**, the connections are dropped, and the listener stays open.
     ///
     /// A restart of the supervisor itself restores only its listed children, so use

@@ -42,17 +42,22 @@ impl Serving {
 
     /// Registers a connection until the result is dropped.
     pub(super) fn open_connection(&self) -> OpenConnection {
-        let connections = self.connections.locked().clone();
+        let connections = self.connections();
         OpenConnection {
             _open: connections.open.subscribe(),
             connections,
         }
     }
 
+    /// Returns the connections since the latest stop.
+    pub(super) fn connections(&self) -> Arc<Connections> {
+        self.connections.locked().clone()
+    }
+
     /// Stops the connections, including one that the accept loop has yet to start. Each learns of
     /// that when it is next polled.
     pub(crate) fn stop_connections(&self) -> Arc<Connections> {
-        let connections = self.connections.locked().clone();
+        let connections = self.connections();
         connections.is_stopped.store(true, Ordering::Release);
         connections
     }

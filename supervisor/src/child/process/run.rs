@@ -23,7 +23,7 @@ use super::reaper::Reaper;
 use super::termination::{GroupSignal, Termination};
 use super::{Output, Process};
 use crate::child::command::ChildCommand;
-use crate::child::incarnation::{IncarnationReporter, next_command};
+use crate::child::incarnation::{IncarnationReporter, is_killed, next_command};
 use crate::machine::{Restart, Shutdown};
 use crate::program;
 
@@ -45,6 +45,10 @@ pub(super) struct Begin {
 }
 
 pub(super) async fn run(begin: Begin, reporter: &mut IncarnationReporter) -> ExitReason {
+    if is_killed(&begin.commands) {
+        return ExitReason::Killed;
+    }
+
     let made = catch_unwind(AssertUnwindSafe(|| (begin.process.factory.locked())()));
     let command = match made {
         Ok(command) => command,
