@@ -107,7 +107,7 @@
 //! - A supervisor that gives up exits with a failure, so its parent restarts it if it is
 //!   *transient*. For OTP's behavior, set [`Escalation::Shutdown`].
 //! - Mailboxes survive restarts.
-//! - A shutdown interrupts a start in progress.
+//! - A shutdown interrupts a start in progress when it is that child's turn to stop.
 //! - `which_children` lists in start order.
 //! - Time is measured exactly instead of in whole seconds ([`Resolution`]).
 //! - A dynamic child that declines its restart is removed.

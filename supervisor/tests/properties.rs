@@ -18,6 +18,9 @@ use treewarden_supervisor::{Need, Recycle};
 
 type Happening = Event<(), Outcome>;
 
+/// How long a shutdown lets a start without a timeout continue, at least.
+const START_TIME_MIN: Duration = Duration::from_secs(5);
+
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Outcome {
     Normal,
@@ -69,6 +72,10 @@ struct Seen {
     is_renewed: bool,
     /// Whether its start has timed out. A start that is out of turn is then killed out of turn.
     is_overdue: bool,
+    /// When its start began, until it has started or is killed.
+    starting_since: Option<Duration>,
+    /// Whether its start never completes.
+    hangs: bool,
     /// Whether the child has started, and has neither exited permanently nor been terminated since.
     should_run: bool,
     /// Whether its latest incarnation has failed, so that a group may wait for it.
@@ -238,10 +245,11 @@ impl World {
                     Shutdown::BrutalKill,
                     Shutdown::Timeout(ms(20)),
                     Shutdown::Timeout(ms(90)),
+                    Shutdown::Infinity,
                 ],
             ),
             significant: random.one_in(if may_be_significant { 2 } else { 30 }),
-            start_timeout: Some(ms(200)),
+            start_timeout: (!random.one_in(4)).then_some(ms(200)),
             backoff: pick(
                 random,
                 &[
@@ -383,7 +391,23 @@ impl World {
         }
     }
 
+    /// Checks that no time has passed beyond the deadline of a start.
+    fn check_start_deadlines(&self) {
+        for seen in self.children.values().filter(|seen| seen.is_live) {
+            if let Some((since, timeout)) = seen.starting_since.zip(seen.spec.start_timeout) {
+                assert!(self.now <= since + timeout, "a start ends by its deadline");
+            }
+        }
+    }
+
     fn tell(&mut self, event: Happening) {
+        self.check_start_deadlines();
+        if let Event::Started { child, generation } = &event
+            && let Some(seen) = self.children.get_mut(child)
+            && seen.generation == *generation
+        {
+            seen.starting_since = None;
+        }
         if let Event::Exited {
             child, generation, ..
         }
@@ -432,6 +456,7 @@ impl World {
 
                 // Most supervisors should get past their first start.
                 let odds = if self.is_ready { 8 } else { 40 };
+                let seen = self.children.get_mut(&child).expect("it was started");
                 match self.random.below(odds) {
                     _ if self.is_calm => self.under_way.push(Event::Started { child, generation }),
                     0 => self.under_way.push(Event::StartFailed {
@@ -441,13 +466,17 @@ impl World {
                     }),
                     1 => self.under_way.push(Event::Ignored { child, generation }),
                     // The start hangs until its deadline.
-                    2 => {}
+                    2 if seen.spec.start_timeout.is_some() => seen.hangs = true,
                     _ => self.under_way.push(Event::Started { child, generation }),
                 }
             }
             Command::Stop { child, generation } => {
                 self.told_to_end(child, generation);
-                if !self.random.one_in(4) {
+
+                // A child ignores the command only if a deadline will end it.
+                let seen = &self.children[&child];
+                let has_deadline = seen.hangs || seen.spec.shutdown != Shutdown::Infinity;
+                if !has_deadline || !self.random.one_in(4) {
                     let reason = pick(
                         &mut self.random,
                         &[Outcome::Shutdown, Outcome::Shutdown, Outcome::Error],
@@ -458,6 +487,8 @@ impl World {
             Command::Kill { child, generation } => {
                 self.told_to_end(child, generation);
                 self.answer_end(child, generation, Outcome::Killed);
+                let seen = self.children.get_mut(&child).expect("it was started");
+                seen.starting_since = None;
             }
             Command::SetTimer { timer } => {
                 self.timers.insert((timer.at, timer.sequence), timer);
@@ -560,6 +591,8 @@ impl World {
             is_told_to_end: false,
             is_renewed: false,
             is_overdue: false,
+            starting_since: Some(self.now),
+            hangs: false,
             should_run: before.is_some_and(|seen| seen.should_run),
             has_failed: false,
             has_seen_failure: false,
@@ -681,6 +714,12 @@ impl World {
     }
 
     fn told_to_end(&mut self, child: ChildKey, generation: u64) {
+        // A shutdown interrupts a long start out of turn, if no timeout limits it.
+        let seen = self.children.get_mut(&child).expect("it was started");
+        let is_long = |since| self.now >= since + START_TIME_MIN;
+        seen.is_overdue |=
+            seen.spec.start_timeout.is_none() && seen.starting_since.is_some_and(is_long);
+
         let in_order = self.flags.strategy != Strategy::Dynamic && !self.was_killed;
         let seen = &self.children[&child];
         assert!(
@@ -702,10 +741,24 @@ impl World {
                 !self.children.iter().any(ending),
                 "one child is stopped at a time"
             );
+            if self.is_ending && self.terminations.is_empty() && !seen.is_told_to_end {
+                assert!(
+                    !self.has_untold_later_sibling(child),
+                    "a shutdown stops no child before a later sibling"
+                );
+            }
         }
         if let Some(seen) = self.children.get_mut(&child) {
             seen.is_told_to_end = true;
         }
+    }
+
+    fn has_untold_later_sibling(&self, child: ChildKey) -> bool {
+        let all = self.machine.children_in_start_order().map(|(key, _)| key);
+        let later = all.skip_while(|key| *key != child).skip(1);
+        later
+            .filter_map(|key| self.children.get(&key))
+            .any(|seen| seen.is_live && !seen.is_told_to_end)
     }
 
     fn answer_end(&mut self, child: ChildKey, generation: u64, reason: Outcome) {

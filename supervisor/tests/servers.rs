@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
 use tracing::Level;
-use treewarden_supervisor::{Child, Listener, Shutdown, Supervisor, Tree};
+use treewarden_supervisor::{Backoff, Child, Listener, Shutdown, Spawned, Supervisor, Tree};
 use treewarden_testkit::LogCapture;
 
 use crate::common::{Log, Order, actor, puppet, settle, system};
@@ -127,7 +127,9 @@ async fn panic_in_the_call_of_a_handler_ends_only_its_connection() {
         pending::<()>()
     });
     settle().await;
-    assert_eq!(tree.inspect().children.len(), 2);
+
+    // The server stays with its two other connections.
+    assert_eq!(tree.inspect().children.len(), 3);
     assert_eq!(tree.read().totals().exits.panicked, 1);
 }
 
@@ -278,4 +280,69 @@ async fn full_copy_of_a_server_leaves_the_listener_to_another() {
     .await;
     sleep(SECOND).await;
     assert_eq!(log.take(), "0 1");
+}
+
+/// Serves connections that run until they are told to stop. Returns their clients and the handle.
+fn serve_until_stopped(tree: &Tree, log: &Log) -> (mpsc::Sender<()>, Spawned) {
+    let (clients, listener) = mpsc::channel(4);
+    let log = log.clone();
+    let served = tree.serve("served", listener, move |(), stop| {
+        let log = log.clone();
+        async move {
+            log.note("opened");
+            stop.cancelled().await;
+            log.note("closed");
+        }
+    });
+    (clients, served)
+}
+
+#[tokio::test(start_paused = true)]
+async fn connections_of_an_ended_listener_are_stopped_by_name() {
+    let log = Log::default();
+    let tree = Supervisor::one_for_one("app")
+        .start(&system())
+        .await
+        .unwrap();
+    let (clients, served) = serve_until_stopped(&tree, &log);
+    clients.send(()).await.unwrap();
+    drop(clients);
+
+    // The handle does not wait for the connections.
+    let ended = tokio::time::timeout(SECOND, served).await;
+    assert!(ended.unwrap().is_orderly());
+    sleep(SECOND).await;
+    tree.terminate_child("served").await.unwrap();
+    assert_eq!(log.take(), "opened closed");
+
+    sleep(SECOND).await;
+    assert!(tree.which_children().await.unwrap().is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn cancelled_group_restart_keeps_served_and_spawned_children() {
+    let log = Log::default();
+    let backoff = Backoff::constant(5 * SECOND);
+    let db = puppet("db", &Log::default()).backoff(backoff);
+    let app = Supervisor::one_for_all("app")
+        .intensity(9, SECOND)
+        .child(db);
+    let tree = app.start(&system()).await.unwrap();
+    let (clients, served) = serve_until_stopped(&tree, &log);
+    let aborted = tree.spawn("aborted", pending::<()>);
+    sleep(SECOND).await;
+    actor(&tree, "db").tell(Order::Fail).await.unwrap();
+    sleep(SECOND).await;
+    tree.terminate_child("db").await.unwrap();
+    clients.send(()).await.expect("the listener is open");
+
+    aborted.abort();
+    tokio::time::timeout(SECOND, aborted).await.unwrap();
+
+    tree.restart_child("db").await.unwrap();
+    actor(&tree, "db").tell(Order::Fail).await.unwrap();
+    sleep(10 * SECOND).await;
+    assert_eq!(log.take(), "opened");
+    assert!(!served.is_finished());
+    assert_eq!(tree.which_children().await.unwrap().len(), 2);
 }

@@ -30,7 +30,7 @@ pub(crate) enum TimerSubject {
     Renewal(ChildKey),
     /// The deadline of intake that was asked to stop.
     Intake(ChildKey),
-    /// The deadline of a start that is out of turn.
+    /// The own deadline of a child, such as that of a start out of turn.
     Start(ChildKey),
 }
 

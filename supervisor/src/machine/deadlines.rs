@@ -76,7 +76,7 @@ impl<H, R: Reason> Machine<H, R> {
                 child.is_start_overdue = true;
                 true
             }
-            DeadlinePurpose::Stop => false,
+            DeadlinePurpose::Interrupt | DeadlinePurpose::Stop => false,
         };
 
         self.report(

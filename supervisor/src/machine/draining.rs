@@ -179,10 +179,15 @@ impl<H, R: Reason> Machine<H, R> {
         self.drain.has_had_intake = true;
 
         let is_used = !self.stops_together();
-        let is_intake = stops_first(&child.spec, is_used) || self.drain.selected.contains(&key);
+        let is_intake = stops_first(&child.spec, is_used) || self.is_selected_as_intake(key);
         if is_intake && self.drain.cause.is_some() {
             self.stop_intake(key, now);
         }
+    }
+
+    /// Returns whether step 1 would have stopped this child, had it been running.
+    pub(super) fn is_selected_as_intake(&self, key: ChildKey) -> bool {
+        self.drain.selected.contains(&key)
     }
 
     pub(super) fn is_running(&self, key: ChildKey) -> bool {

@@ -10,7 +10,7 @@ use super::{AdminError, ChildKey, Command, ExitCause, Machine, Reason, Status, S
 
 impl<H, R: Reason> Machine<H, R> {
     /// Starts a graceful shutdown and abandons the current activity. A child that is currently
-    /// starting or stopping is stopped first.
+    /// stopping is awaited first. One that is starting continues until its turn to stop.
     ///
     /// The *drain* stops the children that bring in work, and waits for the work in flight; see
     /// `draining`. If it is incomplete, `stop_all_from` stops the other children later.
@@ -37,14 +37,24 @@ impl<H, R: Reason> Machine<H, R> {
         self.begin_drain(cause.clone(), now);
         self.cancel_restarts();
         self.close_addresses_without_instance(&cause);
-        if self.stops_together() && self.poll_drain() {
+
+        // The busy child keeps its deadline, although its activity ends here.
+        let status = busy_with.and_then(|key| Some(self.children.get(key)?.status()));
+        let busy_with = busy_with.filter(|_| status.is_some_and(Status::is_live));
+        let is_starting = status == Some(Status::Starting);
+        let stops_all_now = self.stops_together() && self.poll_drain();
+        if let Some(key) = busy_with.filter(|_| is_starting || stops_all_now) {
+            self.hand_over_deadline(key);
+        }
+        if stops_all_now {
             return self.stop_together(cause, now);
         }
 
-        // The busy child stops out of turn, because only one child at a time may be starting or
-        // stopping. The others then follow from the last one.
+        // A stop in progress ends first, because only one child stops at a time. Intake stops first
+        // even if it is starting. The cleanup of later children may need any other starting child.
+        let first = busy_with.filter(|key| !is_starting || self.is_selected_as_intake(*key));
         let last = self.children.last();
-        if let Some(stopping) = busy_with
+        if let Some(stopping) = first
             && self.stop(stopping, self.restart_after_end(stopping, &cause), now) == Stopping::Waits
         {
             self.activity = Activity::StopAll {
@@ -52,9 +62,10 @@ impl<H, R: Reason> Machine<H, R> {
                 stopping,
                 next: last,
             };
-            return;
+        } else {
+            self.stop_all_from(last, cause, now);
         }
-        self.stop_all_from(last, cause, now);
+        self.limit_starts(now);
     }
 
     /// Returns whether the children have no order, so that they stop concurrently.

@@ -86,7 +86,8 @@ pub enum Event<H, R> {
     },
     /// The work in flight, for which the machine is waiting, has ended or has had its time.
     WorkAwaited,
-    /// Stop the children gracefully and exit. This overtakes queued calls, and interrupts a start.
+    /// Stop the children gracefully and exit. This overtakes queued calls. A start in progress is
+    /// interrupted in the child's turn to stop.
     Shutdown,
     /// Kill all children together and exit.
     Kill,

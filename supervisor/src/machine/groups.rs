@@ -227,10 +227,16 @@ impl<H, R: Reason> Machine<H, R> {
         let mut next = self.first_in_group(origin);
         while let Some(key) = next {
             next = self.children.later(key);
-            if self
-                .visit(key)
-                .is_some_and(|child| child.status() == Status::AwaitingGroup)
-            {
+            let child = self.visit(key);
+            let Some(child) = child.filter(|child| child.status() == Status::AwaitingGroup) else {
+                continue;
+            };
+
+            // Settling would remove a spawned child, although it has neither returned nor been
+            // terminated. Its handle and its listener wait for the next start instead.
+            if child.spec.is_spawned() && child.spec.leaves() {
+                self.children.set_status(key, Status::Stopped);
+            } else {
                 self.settle(key, Settles::Otherwise, now);
             }
         }

@@ -76,7 +76,7 @@ impl<H, R: Reason> Machine<H, R> {
             generation,
         });
         if self.is_out_of_turn(key) {
-            self.watch_out_of_turn(key, DeadlinePurpose::Start, timeout, now);
+            self.watch_start(key, timeout, now);
         } else if let Some(timeout) = timeout {
             self.set_deadline(DeadlinePurpose::Start, timeout, now);
         }
@@ -85,7 +85,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Cancels the deadline of a start that has ended.
     fn clear_start_deadline(&mut self, key: ChildKey) {
         if self.is_out_of_turn(key) {
-            self.forget_out_of_turn(key);
+            self.forget_start_out_of_turn(key);
         } else {
             self.clear_deadline();
         }
@@ -94,13 +94,16 @@ impl<H, R: Reason> Machine<H, R> {
     /// Marks a starting child as running, and continues the activity that has started it.
     pub(super) fn handle_started(&mut self, key: ChildKey, generation: u64, now: Duration) {
         let Some(child) = self.visit(key) else { return };
-        // A child that was stopped while starting may still report that it started. Its exit
-        // follows.
-        if child.generation != generation
-            || child.status() != Status::Starting
-            || child.is_start_overdue
-        {
+        if child.generation != generation || child.is_start_overdue {
             return;
+        }
+
+        // A child that was stopped while starting may still report that it started. From then on,
+        // only the deadline of that stop applies.
+        match child.status() {
+            Status::Starting => {}
+            Status::Stopping => return self.forget_start_out_of_turn(key),
+            _ => return,
         }
 
         child.started_at = now;

@@ -45,8 +45,7 @@ impl<H, R: Reason> Machine<H, R> {
 
         match status {
             Status::Starting | Status::Running => {
-                // A start deadline must not outlast the stop, even if no new deadline replaces it.
-                self.clear_deadline();
+                // A starting child also keeps its own deadline; see `out_of_turn`.
                 self.order_to_end(key, restart_after);
                 match shutdown {
                     Shutdown::Timeout(after) => {
@@ -115,19 +114,16 @@ impl<H, R: Reason> Machine<H, R> {
     pub(super) fn command_end(&mut self, key: ChildKey) {
         let Some(child) = self.visit(key) else { return };
         let generation = child.generation;
-        let command = match child.spec.shutdown {
-            Shutdown::BrutalKill => Command::Kill {
+        match child.spec.shutdown {
+            Shutdown::BrutalKill => self.kill(key),
+            Shutdown::Timeout(_) | Shutdown::Infinity => self.command(Command::Stop {
                 child: key,
                 generation,
-            },
-            Shutdown::Timeout(_) | Shutdown::Infinity => Command::Stop {
-                child: key,
-                generation,
-            },
-        };
-        self.command(command);
+            }),
+        }
     }
 
+    /// Commands a kill, which makes the child's own deadline pointless.
     pub(super) fn kill(&mut self, key: ChildKey) {
         let Some(child) = self.visit(key) else { return };
         let generation = child.generation;
@@ -135,6 +131,7 @@ impl<H, R: Reason> Machine<H, R> {
             child: key,
             generation,
         });
+        self.forget_out_of_turn(key);
     }
 
     pub(super) fn expect_end_of_killed(&mut self, now: Duration) {
@@ -275,7 +272,8 @@ impl<H, R: Reason> Machine<H, R> {
             self.leave_group_stopped(key, now);
         }
 
-        if status != Status::Stopped {
+        // A spawned child may have been left stopped with its group, and is removed only now.
+        if status != Status::Stopped || self.forgets(key) {
             self.settle(key, Settles::Otherwise, now);
         }
         self.reply(call, Ok(Answer::Done));

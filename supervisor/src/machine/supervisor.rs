@@ -134,6 +134,8 @@ pub(super) struct Deadline {
 pub(super) enum DeadlinePurpose {
     /// A start has taken too long.
     Start,
+    /// A start without a timeout has continued for too long during a shutdown.
+    Interrupt,
     /// An orderly stop has taken too long.
     Stop,
     /// A killed child has still not ended.
@@ -462,7 +464,7 @@ impl<H, R: Reason> Machine<H, R> {
             Event::TimerFired { timer } => match timer.subject {
                 TimerSubject::Activity => self.handle_deadline(timer, now),
                 TimerSubject::Intake(child) => self.handle_intake_deadline(child),
-                TimerSubject::Start(child) => self.handle_start_deadline(child, timer, now),
+                TimerSubject::Start(child) => self.handle_own_deadline(child, timer, now),
                 TimerSubject::Backoff(child) => {
                     self.inbox.push_back(Message::BackoffOver { child, timer })
                 }

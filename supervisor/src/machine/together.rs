@@ -63,7 +63,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.together.now = now;
         self.together.sweep = Some(match deadline.purpose {
             DeadlinePurpose::Hung => Sweep::ReportHung(self.children.first(), deadline),
-            DeadlinePurpose::Start | DeadlinePurpose::Stop => Sweep::KillOverdue(deadline),
+            _ => Sweep::KillOverdue(deadline),
         });
     }
 

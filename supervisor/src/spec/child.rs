@@ -230,6 +230,10 @@ impl Child {
 
     /// Sets how long a start may take. After this timeout the child is killed and its start fails.
     /// By default there is no limit, as in OTP.
+    ///
+    /// The timeout also applies to a child that is told to stop before it has started. During a
+    /// shutdown, a start continues until it is the turn of the child to stop. Without a timeout, it
+    /// continues for at most five seconds while the later children stop.
     pub fn start_timeout(mut self, timeout: Duration) -> Self {
         self.spec.start_timeout = Some(timeout);
         self

@@ -13,7 +13,7 @@ use treewarden_base::random::Random;
 use treewarden_runtime::{Actor, ActorRef, Context, ExitReason, Failure, Reply};
 use treewarden_supervisor::Child;
 
-use super::plan::{Kind, id_of, short_delay};
+use super::plan::{Kind, START_TIMEOUT, id_of, short_delay};
 
 /// How the next start of an actor or a task goes wrong.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -30,10 +30,21 @@ pub(super) enum Exit {
     Failure,
 }
 
+/// The end of an incarnation.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct End {
+    pub(super) at: Instant,
+    /// Whether it was an actor that its supervisor has stopped.
+    pub(super) is_stop: bool,
+}
+
 /// What the test knows about the child at one path, without asking its supervisor.
 pub(super) struct Probe {
     pub(super) live: AtomicU32,
     pub(super) has_overlapped: AtomicBool,
+    /// Whether a start has outlasted its timeout.
+    pub(super) has_overrun: AtomicBool,
+    pub(super) last_end: Mutex<Option<End>>,
     pub(super) notes_handled: AtomicU32,
     pub(super) next_start: Mutex<Option<BadStart>>,
     pub(super) exits: broadcast::Sender<Exit>,
@@ -51,6 +62,8 @@ impl Probes {
             Arc::new(Probe {
                 live: AtomicU32::new(0),
                 has_overlapped: AtomicBool::new(false),
+                has_overrun: AtomicBool::new(false),
+                last_end: Mutex::new(None),
                 notes_handled: AtomicU32::new(0),
                 next_start: Mutex::new(None),
                 exits: broadcast::Sender::new(2),
@@ -74,10 +87,20 @@ impl Probes {
 pub(super) struct Incarnation {
     probe: Arc<Probe>,
     cleanup: Duration,
+    starting_since: Option<Instant>,
+    is_stopped: bool,
 }
 
 impl Drop for Incarnation {
     fn drop(&mut self) {
+        let has_overrun = self
+            .starting_since
+            .is_some_and(|since| since.elapsed() > START_TIMEOUT);
+        self.probe.has_overrun.fetch_or(has_overrun, SeqCst);
+        *self.probe.last_end.lock().unwrap() = Some(End {
+            at: Instant::now(),
+            is_stop: self.is_stopped,
+        });
         self.probe.live.fetch_sub(1, SeqCst);
     }
 }
@@ -104,15 +127,21 @@ impl Recipe {
         Incarnation {
             probe: self.probe.clone(),
             cleanup: self.cleanup,
+            starting_since: None,
+            is_stopped: false,
         }
     }
 
     async fn start(self) -> Result<Option<Incarnation>, Failure> {
-        let incarnation = self.incarnation();
+        let mut incarnation = self.incarnation();
+        incarnation.starting_since = Some(Instant::now());
         sleep(self.start).await;
         let next_start = self.probe.next_start.lock().unwrap().take();
         match next_start {
-            None => Ok(Some(incarnation)),
+            None => {
+                incarnation.starting_since = None;
+                Ok(Some(incarnation))
+            }
             Some(BadStart::Declines) => Ok(None),
             Some(BadStart::Fails) => Err(Failure::msg("told to")),
             Some(BadStart::FailsPermanently) => Err(Failure::permanent("told to")),
@@ -173,7 +202,8 @@ impl Actor for Incarnation {
         Ok(())
     }
 
-    async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
+    async fn stopped(&mut self, reason: &ExitReason, _: &mut Context<Self>) {
+        self.is_stopped = matches!(reason, ExitReason::Shutdown);
         sleep(self.cleanup).await;
     }
 }

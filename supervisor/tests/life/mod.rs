@@ -129,7 +129,7 @@ async fn live(random: &mut Random) -> Result<(), Fault> {
     let operations = operate(random, &world);
     let report = timeout(LONG, end(random, &world)).await;
     let report =
-        report.map_err(|_| Fault::new("every operation returns", "the end of the tree"))?;
+        report.map_err(|_| Fault::new("every operation returns", "the end of the tree"))??;
     finish(operations).await?;
     let _ = note_events(&world, &mut events);
     if let Some(scaler) = scaler {
@@ -223,7 +223,7 @@ async fn settle(world: &World, events: &mut broadcast::Receiver<TreeEvent>) -> R
 }
 
 /// Ends the tree in one of the possible ways, while requests keep arriving.
-async fn end(random: &mut Random, world: &Arc<World>) -> Option<ShutdownReport> {
+async fn end(random: &mut Random, world: &Arc<World>) -> Result<Option<ShutdownReport>, Fault> {
     let tree = &world.tree;
     let stopping = CancellationToken::new();
     tree.cancel_on_stop(stopping.clone());
@@ -246,9 +246,19 @@ async fn end(random: &mut Random, world: &Arc<World>) -> Option<ShutdownReport> 
     });
     sleep(short_delay(random) + short_delay(random) + random.duration_below(SECOND / 10)).await;
 
+    // The end may meet the restart of the store. A request could time out during that restart.
+    if !has_requests {
+        let _ = tree
+            .actor(STORE)
+            .unwrap()
+            .try_tell(children::Job::Exit(children::Exit::Failure));
+        sleep(short_delay(random) + SECOND / 20).await;
+    }
+
     trace("the end");
     world.requests.note(&tree.actor(STORE).unwrap());
-    let report = match random.below(8) {
+    let way = random.below(8);
+    let report = match way {
         0 => {
             tree.kill();
             tree.wait().await;
@@ -287,11 +297,38 @@ async fn end(random: &mut Random, world: &Arc<World>) -> Option<ShutdownReport> 
         }
     };
     stopping.cancelled().await;
-    report
+
+    // A kill has no order, and one of the plans stops the store early.
+    if !matches!(way, 0 | 5) {
+        judge_order(world)?;
+    }
+    Ok(report)
+}
+
+/// Checks that the store has outlived all other workers, which are below its later siblings.
+fn judge_order(world: &World) -> Result<(), Fault> {
+    let store = *world.probes.of(STORE).last_end.lock().unwrap();
+    let Some(store) = store.filter(|end| end.is_stop) else {
+        return Ok(());
+    };
+    for (path, probe) in world.probes.all() {
+        let end = *probe.last_end.lock().unwrap();
+        require(
+            end.is_none_or(|end| end.at <= store.at),
+            "a shutdown stops no child before a later sibling",
+            path,
+        )?;
+    }
+    Ok(())
 }
 
 fn judge_end(world: &World, report: Option<ShutdownReport>) -> Result<(), Fault> {
     for (path, probe) in world.probes.all() {
+        require(
+            !probe.has_overrun.load(SeqCst),
+            "a start ends by its deadline",
+            &path,
+        )?;
         require(
             probe.live.load(SeqCst) == 0,
             "nothing outlives its tree",

@@ -14,6 +14,8 @@ use treewarden_supervisor::{
 use super::children::{Probes, worker};
 use super::{SECOND, pick};
 
+pub(super) const START_TIMEOUT: Duration = Duration::from_secs(2);
+
 #[derive(Clone, Debug)]
 pub(super) enum Kind {
     Actor,
@@ -98,9 +100,12 @@ impl Node {
         let mut child = match &self.kind {
             Kind::Subtree(plan) => Child::from(plan.supervisor(&self.path, probes)),
             kind => {
-                let shutdown = pick(random, &[Shutdown::BrutalKill, Shutdown::Timeout(SECOND)]);
+                let mut shutdown = pick(random, &[Shutdown::BrutalKill, Shutdown::Timeout(SECOND)]);
+                if matches!(kind, Kind::Actor | Kind::Task) && self.seed.is_multiple_of(4) {
+                    shutdown = Shutdown::Infinity;
+                }
                 let child = worker(&self.path, kind, random, probes);
-                child.shutdown(shutdown).start_timeout(2 * SECOND)
+                child.shutdown(shutdown).start_timeout(START_TIMEOUT)
             }
         };
         child = child.restart(self.restart).significant(self.is_significant);

@@ -7,16 +7,20 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 use treewarden_supervisor::machine::Strategy;
-use treewarden_supervisor::{Backoff, Child, Listener, Shutdown, Supervisor, Tree};
+use treewarden_supervisor::{Backoff, Child, Listener, Shutdown, Supervisor, TaskContext, Tree};
 
-use super::plan::{Kind, Node, Plan, Worker};
+use super::UPTIME;
+use super::plan::{Kind, Node, Plan, Restarting, Worker};
 
 /// All other times are whole seconds, so they hardly ever coincide with a connection.
 pub(super) const ACCEPT_INTERVAL: Duration = Duration::from_millis(701);
+
+pub(super) const START_TIMEOUT: Duration = Duration::from_secs(4);
+const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 /// One incarnation of a child, or one connection of an intake.
 #[derive(Clone, Debug)]
@@ -104,6 +108,25 @@ impl Captured {
         }
     }
 
+    /// Fails once, so that its next start begins just before the tree is stopped.
+    async fn restart(self, cx: TaskContext) -> Result<(), Failure> {
+        if cx.incarnation() == 1 {
+            cx.ready();
+            sleep(UPTIME - RESTART_DELAY - Duration::from_millis(100)).await;
+            return Err(Failure::msg("injected"));
+        }
+
+        let start_and_run = async {
+            if self.worker.restart == Some(Restarting::Hangs) {
+                pending::<()>().await;
+            }
+            let _ = timeout(Duration::from_secs(1), cx.cancelled()).await;
+            cx.ready();
+            cx.cancelled().await;
+        };
+        self.run(start_and_run).await
+    }
+
     async fn accept(self, tree: Arc<OnceLock<Tree>>) {
         loop {
             sleep(ACCEPT_INTERVAL).await;
@@ -164,6 +187,10 @@ fn build_worker(
 
     match worker.kind {
         Kind::Actor => listed(Child::actor(name, move |_| ready(Ok(captured.recorder())))),
+        Kind::Task if worker.restart.is_some() => {
+            let task = Child::task(name, move |cx| captured.clone().restart(cx));
+            listed(task.start_timeout(START_TIMEOUT))
+        }
         Kind::Task => listed(Child::task(name, move |cx| {
             cx.ready();
             captured.run(async move { cx.cancelled().await })
@@ -237,6 +264,10 @@ pub(super) fn build(plan: &Plan, first: Option<Child>, lives: &Lives) -> (Superv
                     _channel: to_previous.replace(held),
                 };
                 match build_worker(captured, tree.clone(), channel) {
+                    Built::Listed(child) if worker.restart.is_some() => {
+                        supervisor =
+                            supervisor.child(child.backoff(Backoff::constant(RESTART_DELAY)))
+                    }
                     Built::Listed(child) => {
                         supervisor = supervisor.child(child.backoff(endless_backoff()))
                     }

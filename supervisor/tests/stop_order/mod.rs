@@ -14,8 +14,8 @@ use treewarden_supervisor::machine::Strategy;
 use treewarden_supervisor::{Child, Restart, Shutdown, ShutdownReport, Supervisor};
 use treewarden_test_support::seeds::for_seeds;
 
-use self::build::{ACCEPT_INTERVAL, Life, Lives, build, endless_backoff};
-use self::plan::{Kind, Node, Plan, Way, Worker};
+use self::build::{ACCEPT_INTERVAL, Life, Lives, START_TIMEOUT, build, endless_backoff};
+use self::plan::{Kind, Node, Plan, Restarting, Way, Worker};
 use crate::common::{Log, Order, actor, puppet, system};
 
 /// Longer than any correct stop.
@@ -45,12 +45,11 @@ fn group_restart_follows_the_protocol() {
 
 fn check(way: Way) {
     for_seeds(150, |seed| {
-        let plan = Plan::random(
-            &mut Random::new(seed),
-            "s".into(),
-            2,
-            way == Way::GroupRestart,
-        );
+        let random = &mut Random::new(seed);
+        let mut plan = Plan::random(random, "s".into(), 2, way == Way::GroupRestart);
+
+        // A busy root would handle the failure of the trigger late.
+        plan.add_restarts(random, matches!(way, Way::Shutdown | Way::StopByParent));
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         let runtime = runtime.enable_time().start_paused(true).build().unwrap();
         runtime.block_on(async {
@@ -143,6 +142,9 @@ impl Judge {
             ended = ended.max(match node {
                 Node::Subtree(subtree) => self.supervisor(subtree, turn),
                 Node::Worker(worker) if worker.kind.is_intake() => turn,
+                Node::Worker(worker) if worker.restart == Some(Restarting::Hangs) => {
+                    self.hung_starts(worker, turn)
+                }
                 Node::Worker(worker) => self.worker(plan, worker, turn),
             });
         }
@@ -175,6 +177,18 @@ impl Judge {
             "{intake:?} lost a connection"
         );
         drained
+    }
+
+    /// Each start ends at its own deadline, or at that of its stop if that is earlier.
+    fn hung_starts(&mut self, worker: &Worker, turn: Instant) -> Instant {
+        self.has_lost_work = true;
+        let mut ended = turn;
+        for life in self.lives.iter().filter(|life| life.name == worker.name) {
+            let expected = (life.began + START_TIMEOUT).min(turn + limit_of(worker.shutdown));
+            assert_eq!(life.ended, expected, "the end of a start of {worker:?}");
+            ended = ended.max(life.ended);
+        }
+        ended
     }
 
     fn worker(&mut self, plan: &Plan, worker: &Worker, turn: Instant) -> Instant {

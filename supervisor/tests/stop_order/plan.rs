@@ -54,6 +54,15 @@ pub(super) struct Worker {
     pub(super) needs: Duration,
     pub(super) is_listed: bool,
     pub(super) is_in_backoff: bool,
+    pub(super) restart: Option<Restarting>,
+}
+
+/// A restart of a task that is in progress when the tree is stopped.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Restarting {
+    Completes,
+    /// Each start hangs until its timeout, and ignores a stop.
+    Hangs,
 }
 
 #[derive(Debug)]
@@ -117,6 +126,31 @@ impl Plan {
         }
     }
 
+    /// Makes one task restart in each supervisor that restarts its children alone.
+    pub(super) fn add_restarts(&mut self, random: &mut Random, may_be_busy: bool) {
+        let mut is_free = may_be_busy && self.strategy == Strategy::OneForOne;
+        for node in &mut self.children {
+            match node {
+                Node::Subtree(subtree) => subtree.add_restarts(random, true),
+                Node::Worker(worker)
+                    if is_free
+                        && matches!(worker.kind, Kind::Actor | Kind::Task)
+                        && !worker.is_in_backoff =>
+                {
+                    let hangs = worker.shutdown != Shutdown::BrutalKill && random.one_in(2);
+                    worker.kind = Kind::Task;
+                    worker.restart = Some(if hangs {
+                        Restarting::Hangs
+                    } else {
+                        Restarting::Completes
+                    });
+                    is_free = false;
+                }
+                Node::Worker(_) => {}
+            }
+        }
+    }
+
     pub(super) fn workers(&self) -> impl Iterator<Item = &Worker> {
         self.children.iter().filter_map(|node| match node {
             Node::Worker(worker) => Some(worker),
@@ -147,6 +181,7 @@ impl Worker {
             is_in_backoff: may_fail
                 && matches!(kind, Task | TokenLoop | EndlessLoop)
                 && random.one_in(3),
+            restart: None,
         }
     }
 }
