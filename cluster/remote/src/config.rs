@@ -57,9 +57,10 @@ pub struct LinkConfig {
     /// A link is closed if nothing is received for this long. It must be above the `ping_interval`
     /// of every node. The default is 10 seconds.
     ///
-    /// While a node reads nothing because its replies exceed `queue_bytes_max`, it closes the link
-    /// if the socket accepts nothing for this long. On Linux, a third of the socket's send buffer
-    /// must drain in that time.
+    /// While a node reads nothing because its replies exceed `queue_bytes_max`, this timeout does not
+    /// run. The node then closes the link if the socket accepts nothing for 32 times the
+    /// `frame_timeout`, in which the slowest link drains a send buffer of 4 MiB. It closes the link
+    /// earlier if the peer is declared down or opens a new link.
     pub silence_max: Duration,
     /// A link is closed if a frame is still incomplete this long after its first byte. A frame has
     /// at most 129 KiB, because larger messages are fragmented. The default is 30 seconds, which

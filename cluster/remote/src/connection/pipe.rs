@@ -31,7 +31,7 @@ use super::{
 use crate::{
     config::LinkConfig,
     error::LinkError,
-    frame::{Frame, HAS_COUNT, SHUTDOWN_CHANNEL},
+    frame::{FRAGMENT_BYTES, Frame, HAS_COUNT, SHUTDOWN_CHANNEL},
     transport::{Reader, Writer},
 };
 use treewarden_base::sync::MutexExt;
@@ -40,6 +40,9 @@ use treewarden_runtime::plumbing::YieldNow;
 /// The maximum number of slices in one vectored write. The operating system accepts up to 1024, but
 /// the benefit levels off much earlier.
 const SLICES_AT_ONCE: usize = 64;
+
+/// The number of fragments in the largest send buffer that Linux gives a socket by default.
+const SEND_BUFFER_FRAGMENTS: u32 = (4 * 1024 * 1024 / FRAGMENT_BYTES) as u32;
 
 /// The longest wait for a peer to close its end of a link.
 const LINGER_MAX: Duration = Duration::from_secs(1);
@@ -70,6 +73,8 @@ pub(crate) struct Signals {
     drained: Notify,
     /// Whether anything has arrived since a write began to wait.
     has_received: AtomicBool,
+    /// Whether the reader waits for the queue to drain, and so cannot notice the peer's pings.
+    is_reader_paused: AtomicBool,
 }
 
 impl Signals {
@@ -151,6 +156,17 @@ impl Pipe {
         queue.bytes() > self.bytes_max || queue.large_bytes() > self.large_bytes_max
     }
 
+    /// Pauses the link's reader until the queue is not full.
+    pub(crate) async fn pause_reader(&self) {
+        let signals = &self.signals;
+        signals.is_reader_paused.store(true, Ordering::Relaxed);
+
+        // A write that is already waiting starts its timeout again, and gets the longer one.
+        signals.note_received();
+        self.capacity().await;
+        signals.is_reader_paused.store(false, Ordering::Relaxed);
+    }
+
     /// Waits until the queue is not full.
     pub(crate) async fn capacity(&self) {
         loop {
@@ -185,6 +201,24 @@ async fn next_batch(of: &impl HasQueue, batch: &mut Batch, coalescing: &mut Coal
     }
 }
 
+/// How long a write may wait without any sign of the peer.
+struct WriteTimeouts {
+    while_reading: Duration,
+    /// Only the socket can then show progress. This is the time that its buffer takes to drain on the
+    /// slowest link that `frame_timeout` allows.
+    while_paused: Duration,
+}
+
+impl WriteTimeouts {
+    fn new(config: &LinkConfig) -> Self {
+        let draining = config.frame_timeout.saturating_mul(SEND_BUFFER_FRAGMENTS);
+        Self {
+            while_reading: config.silence_max,
+            while_paused: config.silence_max.max(draining),
+        }
+    }
+}
+
 /// Writes until the queue is closed or nothing can be written. `on_batch_taken` is called after
 /// each batch was taken.
 ///
@@ -193,7 +227,7 @@ async fn write(
     of: Arc<impl HasQueue>,
     mut half: Writer,
     ping_interval: Duration,
-    silence_max: Duration,
+    timeouts: WriteTimeouts,
     on_batch_taken: impl Fn() + Send,
 ) -> LinkError {
     let mut batch = Batch::default();
@@ -202,7 +236,11 @@ async fn write(
     let has_received = &of.signals().has_received;
     let silent = || {
         has_received.store(false, Ordering::Relaxed);
-        after(silence_max)
+        if of.signals().is_reader_paused.load(Ordering::Relaxed) {
+            after(timeouts.while_paused)
+        } else {
+            after(timeouts.while_reading)
+        }
     };
 
     loop {
@@ -275,10 +313,10 @@ pub(crate) async fn run(
     reading: impl Future<Output = LinkError>,
 ) -> LinkError {
     let ping_interval = config.ping_interval;
-    let silence_max = config.silence_max;
+    let timeouts = WriteTimeouts::new(config);
 
     // The writer has its own task, so that it continues while the reader is busy.
-    let writing = write(of.clone(), half, ping_interval, silence_max, on_batch_taken);
+    let writing = write(of.clone(), half, ping_interval, timeouts, on_batch_taken);
     let mut writing = task::spawn(writing);
 
     let why = tokio::select! {

@@ -44,6 +44,8 @@ pub(crate) struct Answering {
     pub(super) deliveries: Arc<Mutex<Deliveries<Awaited>>>,
     pub(super) exposures: Arc<Exposures>,
     site: Site,
+    /// It is dropped with the link, which marks the link's replies as abandoned.
+    asker: Arc<()>,
     /// When an undecodable message was last logged.
     warned_at: Mutex<Option<Instant>>,
     window: Window,
@@ -78,6 +80,7 @@ impl Answering {
             deliveries: environment.deliveries.clone(),
             exposures: environment.exposures.clone(),
             site: environment.site,
+            asker: Arc::default(),
             warned_at: Mutex::default(),
             window: config.window,
             message_bytes_max: config.message_bytes_max,
@@ -89,6 +92,11 @@ impl Answering {
             has_invited: AtomicBool::new(false),
             is_congested: AtomicBool::new(false),
         })
+    }
+
+    /// Runs `decode`, and routes the replies that it decodes to this link.
+    pub(super) fn importing<R>(self: &Arc<Self>, decode: impl FnOnce() -> R) -> R {
+        wire::with_asker(Some(&self.asker), || wire::receive(self.clone(), decode))
     }
 
     pub(crate) fn window(&self) -> Window {

@@ -157,8 +157,8 @@ impl InboundLink<'_> {
             timeouts.check(now)?;
 
             // A batch of this size fits a typical mailbox, if the actor runs between batches.
-            // Inside `wire::receive`, the replies in decoded messages are routed to this link.
-            let may_have_more = wire::receive(self.answering.clone(), || {
+            let answering = self.answering.clone();
+            let may_have_more = answering.importing(|| {
                 let mut handled = 0;
                 while handled < TURN_MESSAGES {
                     let Some((frame, memory)) = decoder.next_with_memory(FRAME_BYTES_MAX)? else {
@@ -209,7 +209,7 @@ impl InboundLink<'_> {
             let pipe = &self.answering.pipe;
             if pipe.is_full() {
                 let since = Instant::now();
-                pipe.capacity().await;
+                pipe.pause_reader().await;
                 timeouts.extend(since.elapsed());
             }
 

@@ -2,11 +2,12 @@
 
 use std::{
     pin::pin,
+    sync::Arc,
     task::{Context, Waker},
     time::Duration,
 };
 
-use tokio::{task::JoinSet, time::sleep};
+use tokio::{sync::Semaphore, task::JoinSet, time::sleep};
 use tracing::Level;
 use treewarden_remote::{Lane, LinkConfig, LinkCount, RemoteAskError, RemoteRef, RemoteTellError};
 use treewarden_testkit::LogCapture;
@@ -254,6 +255,41 @@ async fn check_backlog_of_replies(network: Network) {
 #[tokio::test(start_paused = true)]
 async fn backlog_of_replies_does_not_close_the_link() {
     check_backlog_of_replies(network_with_slow_replies()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn backlog_of_replies_does_not_close_a_link_with_a_large_send_buffer() {
+    // The buffer takes 32 seconds to drain, which exceeds `silence_max`.
+    let network = Network::with(Delays {
+        to_acceptor: Duration::ZERO,
+        to_dialer: Duration::from_secs(2),
+    });
+    check_backlog_of_replies(network.with_send_buffer(MIB)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn backlog_of_replies_that_makes_no_progress_closes_the_link() {
+    let network = Network::new();
+    let patient = LinkConfig {
+        silence_max: HOUR,
+        ..config_for_4_mib()
+    };
+    let a = network.start("a", patient);
+    let b = network.start("b", config_for_4_mib());
+    let gate = Arc::new(Semaphore::new(0));
+    b.expose("r", Recorder::behind(&gate));
+    let r = a.remote(&b, "r");
+    soon(r.tell(Msg::Note(0))).await.unwrap();
+    let _echoes: JoinSet<_> = (0..5).map(|_| echo_3_mib(r.clone())).collect();
+    sleep(Duration::from_secs(10)).await;
+
+    // The receiver reads one more ping after it has queued the replies.
+    network.stall_replies();
+    gate.add_permits(1);
+    sleep(Duration::from_secs(900)).await;
+    assert_eq!(b.links.incoming(), 1);
+    sleep(Duration::from_secs(100)).await;
+    assert_eq!(b.links.incoming(), 0);
 }
 
 #[tokio::test(start_paused = true)]

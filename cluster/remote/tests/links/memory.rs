@@ -50,6 +50,8 @@ pub(crate) struct Network {
     is_direct: Arc<AtomicBool>,
     /// Whether `accept` fails, as it does without file descriptors.
     is_exhausted: bool,
+    /// Whether the connections carry nothing to their dialers.
+    are_replies_stalled: Arc<AtomicBool>,
     /// The listeners, by port.
     listeners: Arc<Mutex<Vec<mpsc::UnboundedSender<Connection>>>>,
     carriers: Arc<Mutex<JoinSet<()>>>,
@@ -72,6 +74,7 @@ impl Network {
             relay: None,
             is_direct: Arc::new(true.into()),
             is_exhausted: false,
+            are_replies_stalled: Arc::default(),
             listeners: Arc::default(),
             carriers: Arc::default(),
         }
@@ -96,6 +99,11 @@ impl Network {
     /// Allows or refuses new connections to nodes other than the relay.
     pub(crate) fn set_direct(&self, is_direct: bool) {
         self.is_direct.store(is_direct, Ordering::Relaxed);
+    }
+
+    /// Permanently stops the bytes that flow to the dialers.
+    pub(crate) fn stall_replies(&self) {
+        self.are_replies_stalled.store(true, Ordering::Relaxed);
     }
 
     pub(crate) fn start(&self, name: &str, config: LinkConfig) -> Node {
@@ -131,8 +139,9 @@ impl Network {
     }
 
     pub(crate) fn connect(&self, addr: SocketAddr) -> io::Result<Connection> {
-        let (near_writer, far_reader) = self.carry(self.delays.to_acceptor);
-        let (far_writer, near_reader) = self.carry(self.delays.to_dialer);
+        let (near_writer, far_reader) = self.carry(self.delays.to_acceptor, Arc::default());
+        let (far_writer, near_reader) =
+            self.carry(self.delays.to_dialer, self.are_replies_stalled.clone());
         let connection = |reader, writer| Connection {
             reader: Box::new(reader),
             writer: Box::new(writer),
@@ -152,12 +161,15 @@ impl Network {
     }
 
     /// Returns the writing and the reading end of one direction.
-    fn carry(&self, delay: Duration) -> (DuplexStream, DuplexStream) {
+    fn carry(&self, delay: Duration, is_stalled: Arc<AtomicBool>) -> (DuplexStream, DuplexStream) {
         let (writer, mut from) = duplex(self.send_buffer_bytes);
         let (mut to, reader) = duplex(CHUNK_BYTES);
         let mut buffer = vec![0; self.send_buffer_bytes];
         self.carriers.lock().unwrap().spawn(async move {
             while let Ok(length @ 1..) = from.read(&mut buffer).await {
+                if is_stalled.load(Ordering::Relaxed) {
+                    return std::future::pending().await;
+                }
                 for chunk in buffer[..length].chunks(CHUNK_BYTES) {
                     let share = chunk.len() as f64 / CHUNK_BYTES as f64;
                     sleep(delay.mul_f64(share).max(LATENCY)).await;

@@ -3,14 +3,17 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::oneshot;
+use tokio::{sync::oneshot, time::sleep};
 use treewarden_remote::{
     CodecError, Payload, RemoteAskError, RemoteMessage, RemoteTellError, from_message_pack,
 };
 use treewarden_runtime::{AskError, Reply};
 use treewarden_testkit::Probe;
 
-use super::support::*;
+use super::{
+    memory::{Network, settle},
+    support::*,
+};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -173,4 +176,31 @@ async fn repeatable_ask_without_its_own_reply_ends_at_once() {
     let asked = asked.timeout(std::time::Duration::from_secs(20)).await;
     assert_eq!(asked, Err(AskError::NoReply.into()));
     assert_eq!(soon(answer).await.unwrap(), Ok(vec![]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn reply_is_abandoned_when_its_link_has_ended() {
+    // The larger request is decoded on a blocking thread.
+    for bytes in [1, 2 << 20] {
+        let network = Network::new();
+        let (a, b) = network.pair();
+        let mut probe = Probe::<Msg>::nameless(&b.system);
+        b.links.expose("r", &probe.actor_ref()).unwrap();
+        let r = a.remote(&b, "r");
+
+        let asking = r.ask(|reply| Msg::Echo("x".repeat(bytes), reply));
+        let keeping = async {
+            sleep(LIMIT).await;
+            let Msg::Echo(_, reply) = probe.expect(LIMIT).await else {
+                panic!("another message has arrived");
+            };
+            let is_abandoned_early = reply.is_abandoned();
+            network.cut();
+            settle().await;
+            [is_abandoned_early, reply.is_abandoned()]
+        };
+        let (answer, is_abandoned) = tokio::join!(asking.into_future(), keeping);
+        assert_eq!(answer, Err(AskError::Disconnected.into()));
+        assert_eq!(is_abandoned, [false, true]);
+    }
 }

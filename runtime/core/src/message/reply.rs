@@ -110,9 +110,9 @@ impl<T: Send + 'static> Reply<T> {
     /// Returns whether the caller has stopped waiting, so that a reply would be dropped. Use it to
     /// skip expensive work.
     ///
-    /// It is always `false` for a reply from [`from_fn`](Self::from_fn), for an ask to a durable
-    /// entity, and for an ask that has come over a link from another node. For those, check the
-    /// [deadline](crate::MessageContext::deadline) of the message.
+    /// For an ask from another node, it is `true` only once that node's link has ended. It stays
+    /// `false` for a reply from [`from_fn`](Self::from_fn), and for a local ask to a durable entity.
+    /// In these cases, also check the [deadline](crate::MessageContext::deadline) of the message.
     pub fn is_abandoned(&self) -> bool {
         self.right.is_abandoned()
     }

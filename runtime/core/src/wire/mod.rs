@@ -154,7 +154,7 @@ pub fn intercept<R>(interceptor: Interceptor, decode: impl FnOnce() -> R) -> R {
     decode()
 }
 
-/// Runs `decode` for an ask of this process. The replies that it imports are
+/// Runs `decode` for an ask of this process, or for a link. The replies that it imports are
 /// [abandoned](Reply::is_abandoned) once `asker` is dropped.
 #[doc(hidden)]
 pub fn with_asker<R>(asker: Option<&Arc<()>>, decode: impl FnOnce() -> R) -> R {
