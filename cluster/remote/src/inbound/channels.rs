@@ -128,10 +128,7 @@ impl InboundLink<'_> {
         match self.channels.get_mut(&channel.into()) {
             Some(Some(open)) => {
                 if let Some(successor) = open.follow_name() {
-                    *open = successor.channel;
-                    if let Some(forwarding) = successor.forwarding {
-                        self.tasks.spawn(forwarding);
-                    }
+                    *open = successor;
                 }
                 match deliver(&mut **open) {
                     Ok(None) => {}

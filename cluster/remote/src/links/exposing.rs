@@ -67,8 +67,9 @@ impl Links {
     /// until their senders close them, or another actor is exposed under the name.
     ///
     /// That actor then also gets the messages that still wait for the earlier actor's mailbox. If
-    /// the two actors have different Rust message types, those messages stay with the earlier actor,
-    /// and later messages of the same node wait until it has taken them or has stopped.
+    /// the two actors have different Rust message types, those messages stay with the earlier actor.
+    /// Later messages wait for them only if their node has closed the channel in the meantime, as it
+    /// does on an unused link. Stop the earlier actor if it is stuck.
     pub fn withdraw(&self, name: &str) -> bool {
         self.shared.exposures.remove(name)
     }

@@ -168,3 +168,64 @@ async fn late_refusal_does_not_discard_a_large_tell_to_the_successor() {
     assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![BYTES, 1]));
     assert_eq!(a.count(LinkCount::MessagesNacked), 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn blocked_actor_does_not_delay_a_successor_of_another_type() {
+    let window = u64::from(treewarden_remote::LinkConfig::default().window.messages);
+    for tells in [10, window] {
+        let (a, b) = Network::new().pair();
+        let (first, gate) = expose_blocked(&b);
+        let r = a.remote(&b, "r");
+        for number in 0..tells {
+            soon(r.tell(Msg::Note(number))).await.unwrap();
+        }
+        settle().await;
+
+        b.links.expose_also::<Msg, Next>("r", &upgrade(&b)).unwrap();
+        for number in 0..2 * window {
+            soon(r.tell(Msg::Note(number))).await.unwrap();
+        }
+        assert!(soon(r.ask(Msg::Noted)).await == Ok((0..2 * window).collect()));
+
+        // The sender's shutdown still waits for the backlog of the earlier actor.
+        let unblock = async {
+            settle().await;
+            gate.add_permits(Semaphore::MAX_PERMITS);
+        };
+        tokio::join!(soon(a.links.shutdown()), unblock);
+        assert!(soon(first.ask(Msg::Noted)).await == Ok((0..tells).collect()));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn name_that_returns_to_a_blocked_actor_keeps_its_order_and_window() {
+    let window = u64::from(treewarden_remote::LinkConfig::default().window.messages);
+    let (a, b) = Network::new().pair();
+    let (first, gate) = expose_blocked(&b);
+    let r = a.remote(&b, "r");
+    for number in 0..window {
+        soon(r.tell(Msg::Note(number))).await.unwrap();
+    }
+    settle().await;
+    b.links.expose_also::<Msg, Next>("r", &upgrade(&b)).unwrap();
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![]));
+
+    b.links.withdraw("r");
+    b.links.expose("r", &first).unwrap();
+    let mut sent = window;
+    for _ in 0..3 {
+        settle().await;
+        while r.try_tell(Msg::Note(sent)).is_ok() {
+            sent += 1;
+        }
+    }
+    assert!(sent <= 2 * window, "{sent}");
+
+    // The first backlog has returned its credit already, so its delivery grants none.
+    gate.add_permits(window as usize);
+    settle().await;
+    assert!(r.try_tell(Msg::Note(sent)).is_err());
+
+    gate.add_permits(Semaphore::MAX_PERMITS / 2);
+    assert!(soon(r.ask(Msg::Noted)).await == Ok((0..sent).collect()));
+}

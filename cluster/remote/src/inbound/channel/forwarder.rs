@@ -3,8 +3,10 @@
 //!
 //! # Invariants
 //!
-//! * At most one forwarder runs per channel. The reader starts it for the first message that has to
-//!   wait, and it stops when the backlog is empty.
+//! * A channel has one forwarder for each Rust message type that its name has had. The reader starts
+//!   it for the first message that has to wait, and it stops when the backlog is empty.
+//! * The credit of a message is returned once: when a mailbox takes it, or when the name has passed to
+//!   an actor of another type. Each change of the type can therefore add one window to the backlogs.
 //! * The reader starts it under the lock, but checks whether it is running without the lock. The
 //!   reader may therefore see a stopped forwarder as running, but never a running one as stopped.
 //! * It records the credit that it grants for the reader before the sender can receive the grant.
@@ -12,7 +14,6 @@
 
 use std::{
     collections::VecDeque,
-    convert::Infallible,
     pin::{Pin, pin},
     sync::{
         Arc, Mutex,
@@ -21,7 +22,6 @@ use std::{
 };
 
 use bytes::Bytes;
-use tokio::sync::oneshot;
 use treewarden_base::env::thread::spawn_blocking;
 use treewarden_runtime::{AskError, MessageContext, wire};
 
@@ -47,25 +47,29 @@ pub(super) struct Forwarder<M> {
     answering: Arc<Answering>,
     /// Whether the forwarder is running. It is written under the lock, and only the reader sets it.
     is_at_work: AtomicBool,
-    /// The forwarder of a later actor of the name shares these, while this one may still run.
-    pub(super) grants: Arc<Mutex<Grants>>,
+    pub(super) common: Arc<Mutex<Common>>,
     state: Mutex<State<M>>,
 }
 
-/// Resolves when a forwarder is gone.
-pub(crate) type Ended = oneshot::Receiver<Infallible>;
-
-pub(super) struct Grants {
-    /// Credit to return for the messages that the forwarder has delivered.
+/// The state that the forwarders of one channel share.
+pub(super) struct Common {
+    /// Credit to return for the messages that the forwarders have delivered.
     returns: Returns,
-    /// Credit that the forwarder has granted and the reader has not yet collected.
+    /// Credit that the forwarders have granted and the reader has not yet collected.
     granted: Option<Window>,
+    /// The number of running forwarders.
+    at_work: usize,
+    is_closed: bool,
 }
 
-impl Grants {
+impl Common {
     pub(super) fn new(returns: Returns) -> Arc<Mutex<Self>> {
-        let granted = None;
-        Arc::new(Mutex::new(Self { returns, granted }))
+        Arc::new(Mutex::new(Self {
+            returns,
+            granted: None,
+            at_work: 0,
+            is_closed: false,
+        }))
     }
 }
 
@@ -73,9 +77,8 @@ struct State<M> {
     backlog: VecDeque<Waiting<M>>,
     /// The receiver of the message that has left the backlog, and has not reached a mailbox.
     in_hand: Option<Arc<Mailbox<M>>>,
-    closed: bool,
-    /// Dropping it resolves [`Ended`].
-    alive: Option<oneshot::Sender<Infallible>>,
+    /// The [`credit`](Waiting::credit) of that message.
+    credit_in_hand: Option<usize>,
 }
 
 pub(super) struct Waiting<M> {
@@ -86,7 +89,8 @@ pub(super) struct Waiting<M> {
     /// Present if the message must be acknowledged.
     pub(super) outcome: Option<Arc<Outcome>>,
     pub(super) sequence: u64,
-    pub(super) bytes: usize,
+    /// Its size in bytes, until its credit is returned.
+    pub(super) credit: Option<usize>,
 }
 
 pub(super) enum Message<M> {
@@ -105,18 +109,17 @@ impl<M: Send + 'static> Forwarder<M> {
     pub(super) fn new(
         number: u32,
         answering: Arc<Answering>,
-        grants: Arc<Mutex<Grants>>,
+        common: Arc<Mutex<Common>>,
     ) -> Arc<Self> {
         Arc::new(Self {
             number,
             answering,
             is_at_work: AtomicBool::new(false),
-            grants,
+            common,
             state: Mutex::new(State {
                 backlog: VecDeque::new(),
                 in_hand: None,
-                closed: false,
-                alive: None,
+                credit_in_hand: None,
             }),
         })
     }
@@ -138,42 +141,18 @@ impl<M: Send + 'static> Forwarder<M> {
         }
         self.is_at_work.store(true, Ordering::Relaxed);
         drop(state);
+        self.common.locked().at_work += 1;
         Some(Box::pin(self.clone().forward()))
-    }
-
-    /// Returns a future for the end of a running forwarder. Its channel must be dropped for that.
-    pub(super) fn ended(&self) -> Option<Ended> {
-        self.is_at_work().then(|| {
-            let (alive, ended) = oneshot::channel();
-            self.state.locked().alive = Some(alive);
-            ended
-        })
-    }
-
-    /// Starts a new forwarder, which delivers nothing until the `earlier` one has ended.
-    pub(super) fn start_after(self: &Arc<Self>, earlier: Ended) -> Forwarding {
-        self.is_at_work.store(true, Ordering::Relaxed);
-        let forwarder = self.clone();
-        Box::pin(async move {
-            let Err(_ended) = earlier.await;
-            forwarder.forward().await;
-        })
     }
 
     /// Returns the credit that was granted since the last call.
     pub(super) fn take_granted(&self) -> Option<Window> {
-        self.grants.locked().granted.take()
+        self.common.locked().granted.take()
     }
 
-    /// Marks the channel as closed. `Closed` is sent as soon as the backlog is delivered.
+    /// Marks the channel as closed. `Closed` is sent as soon as all its backlogs are delivered.
     pub(super) fn close(&self) {
-        let mut state = self.state.locked();
-        state.closed = true;
-        let is_empty = !self.is_at_work.load(Ordering::Relaxed);
-        drop(state);
-        if is_empty {
-            self.say_closed();
-        }
+        self.change_and_confirm(|common| common.is_closed = true);
     }
 
     pub(super) fn grant(&self, grant: Window) {
@@ -184,10 +163,32 @@ impl<M: Send + 'static> Forwarder<M> {
         });
     }
 
-    fn say_closed(&self) {
-        self.answering.send(&Frame::Closed {
-            channel: self.number,
-        });
+    /// Changes the shared state, and sends `Closed` if that is due. This frame promises that all
+    /// messages have reached their mailboxes.
+    fn change_and_confirm(&self, change: impl FnOnce(&mut Common)) {
+        let mut common = self.common.locked();
+        change(&mut common);
+        let is_due = common.is_closed && common.at_work == 0;
+        drop(common);
+        if is_due {
+            self.answering.send(&Frame::Closed {
+                channel: self.number,
+            });
+        }
+    }
+
+    /// Returns the credit of the messages that still wait, after the name has passed to an actor of
+    /// another type. They could otherwise fill the window, and so block that actor.
+    pub(super) fn release_credit(&self) {
+        let mut state = self.state.locked();
+        let in_hand = state.credit_in_hand.take();
+
+        // The messages that an earlier call has released are at the front.
+        let newest_first = state.backlog.iter_mut().rev();
+        let sizes = newest_first.map_while(|waiting| waiting.credit.take());
+        let sizes = Vec::from_iter(sizes.chain(in_hand));
+        drop(state);
+        self.return_credit(sizes.len() as u32, sizes.iter().sum());
     }
 }
 
@@ -196,23 +197,19 @@ impl<M: Send + 'static> Forwarder<M> {
     /// Empties the backlog into the mailbox.
     async fn forward(self: Arc<Self>) {
         loop {
-            let (next, closed) = {
+            let next = {
                 let mut state = self.state.locked();
                 let next = state.backlog.pop_front();
                 state.in_hand = next.as_ref().map(|next| next.mailbox.clone());
+                state.credit_in_hand = next.as_ref().and_then(|next| next.credit);
                 if next.is_none() {
                     // A reader that sees this store also sees all messages in the mailbox.
                     self.is_at_work.store(false, Ordering::Release);
                 }
-                (next, state.closed)
+                next
             };
             let Some(mut waiting) = next else {
-                // `close` leaves the confirmation to a running forwarder, because `Closed` promises
-                // that all messages have reached the mailbox.
-                if closed {
-                    self.say_closed();
-                }
-                return;
+                return self.change_and_confirm(|common| common.at_work -= 1);
             };
 
             let mailbox = &waiting.mailbox;
@@ -225,7 +222,7 @@ impl<M: Send + 'static> Forwarder<M> {
                         Err(error) => {
                             Outcome::nacked(waiting.outcome);
                             mailbox.undecodable(waiting.sequence, &payload, &error);
-                            self.forwarded(waiting.bytes);
+                            self.forwarded();
                             continue;
                         }
                     };
@@ -243,7 +240,7 @@ impl<M: Send + 'static> Forwarder<M> {
                 Receiver::Actor(_) => {
                     let context = waiting.context;
                     let outcome = waiting.outcome;
-                    Self::tell(
+                    self.tell(
                         mailbox.clone(),
                         message,
                         context,
@@ -267,12 +264,13 @@ impl<M: Send + 'static> Forwarder<M> {
                     .await;
                 }
             }
-            self.forwarded(waiting.bytes);
+            self.forwarded();
         }
     }
 
     /// Waits until the actor that has the name has taken or refused a message.
     async fn tell(
+        &self,
         mut mailbox: Arc<Mailbox<M>>,
         mut message: M,
         mut context: Option<MessageContext>,
@@ -290,7 +288,7 @@ impl<M: Send + 'static> Forwarder<M> {
 
             // A withdrawn message comes back without its context, and a copy has no receipt.
             let copy = context.as_ref().map(MessageContext::once_more);
-            let until = pin!(mailbox.succeeded());
+            let until = pin!(self.until_succeeded(&mailbox));
             let telling = actor.tell(message, context, has_reply, &mailbox.answering, until);
             message = match telling.await {
                 Waited::Withdrawn(message) => message,
@@ -310,6 +308,20 @@ impl<M: Send + 'static> Forwarder<M> {
                 Some(outcome) => copy.map(|copy| copy.with_receipt(outcome.receipt())),
                 None => copy,
             };
+        }
+    }
+
+    /// Waits until the name has passed to an actor that can take decoded messages.
+    async fn until_succeeded(&self, mailbox: &Mailbox<M>) {
+        loop {
+            let added = self.answering.exposures.added.notified();
+            match mailbox.succession() {
+                Succession::SameType(_) => return,
+                // The reader learns of this only from a message, for which the sender needs credit.
+                Succession::OtherType(..) => self.release_credit(),
+                Succession::None | Succession::Incompatible => {}
+            }
+            added.await;
         }
     }
 
@@ -361,7 +373,7 @@ impl<M: Send + 'static> Forwarder<M> {
         let answering = self.answering.clone();
         let work = move || {
             let decode = || decoding(payload.clone(), || decode(&payload));
-            let (decoded, has_reply) = wire::receive(answering, || wire::has_reply(decode));
+            let (decoded, has_reply) = answering.importing(|| wire::has_reply(decode));
             Ok((decoded?, has_reply))
         };
         let decoded = spawn_blocking(work).await;
@@ -369,20 +381,27 @@ impl<M: Send + 'static> Forwarder<M> {
         decoded.unwrap_or_else(|error| Err(CodecError::Failed(error.to_string())))
     }
 
-    /// Returns credit for a message that the forwarder has delivered or rejected.
-    fn forwarded(&self, bytes: usize) {
-        let mut grants = self.grants.locked();
-        let Some(grant) = grants.returns.take(1, bytes) else {
+    /// Returns the credit of the message in hand, which has been delivered or rejected.
+    fn forwarded(&self) {
+        let credit = self.state.locked().credit_in_hand.take();
+        if let Some(bytes) = credit {
+            self.return_credit(1, bytes);
+        }
+    }
+
+    fn return_credit(&self, messages: u32, bytes: usize) {
+        let mut common = self.common.locked();
+        let Some(grant) = common.returns.take(messages, bytes) else {
             return;
         };
         // Record the grant for the reader before the sender can use it.
-        let granted = grants.granted.get_or_insert(Window {
+        let granted = common.granted.get_or_insert(Window {
             messages: 0,
             bytes: 0,
         });
         granted.messages = granted.messages.saturating_add(grant.messages);
         granted.bytes = granted.bytes.saturating_add(grant.bytes);
-        drop(grants);
+        drop(common);
         self.grant(grant);
     }
 }

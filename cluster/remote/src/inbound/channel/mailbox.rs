@@ -76,17 +76,6 @@ impl<M: Send + 'static> Mailbox<M> {
         }
     }
 
-    /// Waits until the name has passed to an actor that can take decoded messages.
-    pub(super) async fn succeeded(&self) {
-        loop {
-            let added = self.answering.exposures.added.notified();
-            if let Succession::SameType(_) = self.succession() {
-                return;
-            }
-            added.await;
-        }
-    }
-
     /// Offers a message to the mailbox without waiting. Returns the message if it has to wait.
     pub(super) fn try_tell(
         &self,

@@ -10,7 +10,7 @@
 //!
 //! A channel belongs to a name. When the name passes to another actor, the messages that have not
 //! entered a mailbox go to that actor, like those that are still in transit. Only a backlog that was
-//! decoded as another Rust type stays with the earlier actor.
+//! decoded as another Rust type stays with the earlier actor, and later messages do not wait for it.
 //!
 //! | File | Subject |
 //! |---|---|
@@ -26,6 +26,7 @@ mod inlet;
 mod mailbox;
 
 use std::{
+    any::Any,
     collections::VecDeque,
     marker::PhantomData,
     sync::{Arc, Mutex},
@@ -48,7 +49,7 @@ use crate::{
     message::{RemoteMessage, context_from_wire},
 };
 use decoder::decode;
-use forwarder::{Ended, Forwarder, Grants, Message, Waiting};
+use forwarder::{Common, Forwarder, Message, Waiting};
 use inlet::Inlet;
 use mailbox::{Mailbox, Succession, offering};
 
@@ -56,16 +57,12 @@ pub(crate) use decoder::{hold_dropped, is_holding_dropped};
 pub(crate) use forwarder::Forwarding;
 pub(crate) use mailbox::{Receiver, verdict_over};
 
-/// A type-erased channel. Call its methods inside [`wire::receive`], which routes replies to the
-/// link.
+/// A type-erased channel. Call its methods inside [`Answering::importing`].
 pub(crate) trait Inbound: Send {
     /// Continues with the actor that has taken over the name, if there is one. A dialer keeps a
     /// channel open across references, so even a new reference would otherwise reach the previous
     /// actor. If that takes another channel, the caller must replace this one.
-    fn follow_name(&mut self) -> Option<Successor>;
-
-    /// Delivers nothing until `earlier` has resolved. The caller must poll the returned future.
-    fn wait_for(&self, earlier: Ended) -> Forwarding;
+    fn follow_name(&mut self) -> Option<Box<dyn Inbound>>;
 
     /// Delivers a batch of messages. The caller must poll a returned future.
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun>;
@@ -89,11 +86,8 @@ pub(crate) trait Inbound: Send {
     fn close(self: Box<Self>);
 }
 
-/// The channel to an actor of another Rust type, which has taken over a name.
-pub(crate) struct Successor {
-    pub(crate) channel: Box<dyn Inbound>,
-    pub(crate) forwarding: Option<Forwarding>,
-}
+/// The forwarders of a channel, one for each Rust message type that its name has had.
+type Forwarders = Vec<Arc<dyn Any + Send + Sync>>;
 
 /// The state with which a channel starts, or continues that of an earlier actor.
 pub(crate) struct Start {
@@ -103,7 +97,8 @@ pub(crate) struct Start {
     received: u64,
     credit: ReceiveCredit,
     returns: Returns,
-    grants: Arc<Mutex<Grants>>,
+    common: Arc<Mutex<Common>>,
+    forwarders: Forwarders,
 }
 
 impl Start {
@@ -123,7 +118,8 @@ impl Start {
             answering,
             received: 0,
             credit,
-            grants: Grants::new(returns.clone()),
+            common: Common::new(returns.clone()),
+            forwarders: Vec::new(),
             returns,
         }
     }
@@ -134,6 +130,8 @@ pub(crate) struct Channel<W, M> {
     /// The receiver of the messages that arrive now.
     mailbox: Arc<Mailbox<M>>,
     forwarder: Arc<Forwarder<M>>,
+    /// The forwarders for other types than `M`.
+    other_forwarders: Forwarders,
     arrives: PhantomData<fn(W)>,
     /// Whether the name has passed to an actor that does not take `W`.
     is_superseded: bool,
@@ -264,8 +262,17 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
     }
 
     pub(crate) fn new(start: Start, target: Receiver<M>) -> Self {
+        // If the name returns to an earlier type, new messages must follow the backlog of that type.
+        let mut other_forwarders = start.forwarders;
+        let earlier = other_forwarders
+            .iter()
+            .position(|other| other.is::<Forwarder<M>>())
+            .and_then(|place| other_forwarders.swap_remove(place).downcast().ok());
+        let new_forwarder = || Forwarder::new(start.number, start.answering.clone(), start.common);
+
         Self {
-            forwarder: Forwarder::new(start.number, start.answering.clone(), start.grants),
+            forwarder: earlier.unwrap_or_else(new_forwarder),
+            other_forwarders,
             mailbox: Arc::new(Mailbox {
                 number: start.number,
                 target,
@@ -281,24 +288,22 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
     }
 
     /// Returns a channel to `actor` that continues the numbering and the credit of this one.
-    fn continue_with(&self, actor: &dyn Exposed, holder: Holder) -> Successor {
-        let channel = actor.open(Start {
+    fn continue_with(&mut self, actor: &dyn Exposed, holder: Holder) -> Box<dyn Inbound> {
+        // The backlog is decoded for the earlier actor, so it cannot pass on.
+        self.forwarder.release_credit();
+        let mut forwarders = std::mem::take(&mut self.other_forwarders);
+        forwarders.push(self.forwarder.clone());
+
+        actor.open(Start {
             number: self.mailbox.number,
             holder: Some(holder),
             answering: self.mailbox.answering.clone(),
             received: self.received,
             credit: self.credit.clone(),
             returns: self.returns.clone(),
-            grants: self.forwarder.grants.clone(),
-        });
-
-        // The backlog is decoded for the earlier actor, so it cannot pass on. It goes first, because
-        // the name may return to that actor, and because `Closed` covers both.
-        let forwarding = self.forwarder.ended().map(|ended| channel.wait_for(ended));
-        Successor {
-            channel,
-            forwarding,
-        }
+            common: self.forwarder.common.clone(),
+            forwarders,
+        })
     }
 
     /// Nacks a message without offering it to the mailbox, and returns its credit.
@@ -318,7 +323,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
 }
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
-    fn follow_name(&mut self) -> Option<Successor> {
+    fn follow_name(&mut self) -> Option<Box<dyn Inbound>> {
         match self.mailbox.succession() {
             Succession::None => {}
             Succession::Incompatible => self.is_superseded = true,
@@ -331,10 +336,6 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             }
         }
         None
-    }
-
-    fn wait_for(&self, earlier: Ended) -> Forwarding {
-        self.forwarder.start_after(earlier)
     }
 
     fn deliver_all(&mut self, messages: Messages<'_>) -> Result<Option<Forwarding>, Overrun> {
@@ -391,7 +392,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
                     context: None,
                     outcome: None,
                     sequence,
-                    bytes,
+                    credit: Some(bytes),
                 });
                 forwarding = self.forwarder.line_up(waiting).or(forwarding);
             }
@@ -461,7 +462,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
             context: arrived.context,
             outcome: arrived.outcome,
             sequence,
-            bytes,
+            credit: Some(bytes),
         }]))
     }
 
@@ -484,7 +485,7 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
                 context: arrived.context,
                 outcome: arrived.outcome,
                 sequence: arrived.sequence,
-                bytes,
+                credit: Some(bytes),
             }])
         }))
     }
