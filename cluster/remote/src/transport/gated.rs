@@ -5,7 +5,8 @@
 //! [`DelayLine`]. Unlike in a real partition, the peer notices when a link is closed during the cut.
 //!
 //! The links that other nodes open do not pass through the gate, because their source address does
-//! not identify the node. A complete partition therefore needs a cut on both nodes.
+//! not identify the node. Their handshake does, but it is the same through a relay, which a cut must
+//! not block. A complete partition therefore needs a cut on both nodes.
 
 use std::{
     future::poll_fn,
