@@ -10,7 +10,8 @@ use treewarden_runtime::{Action, Failure};
 use super::Inner;
 use crate::{
     groups::calls::keyed::BUCKET_PREFIX,
-    membership::{Candidacy, MemberInfo, NodeId},
+    membership::{MemberInfo, NodeId},
+    singleton::may_hide_singletons,
 };
 
 /// The greatest number of listed names. One more line counts the others.
@@ -51,7 +52,7 @@ fn overview(node: &Inner) -> String {
 
     let singletons = node.elections.holders();
     let is_hidden =
-        |member: &MemberInfo| !member.state.is_down() && Candidacy::are_omitted(&member.record);
+        |member: &MemberInfo| !member.state.is_down() && may_hide_singletons(&member.record);
     let may_have_hidden_holder = node.agent.members().iter().any(is_hidden);
     for (name, holders) in &singletons {
         if holders.is_empty() && may_have_hidden_holder {

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use treewarden_base::task;
 
 use crate::agent::AgentHandle;
-use crate::membership::{Candidacy, Record};
+use crate::membership::{Candidacy, Record, wire::Versions};
 
 /// What a member's record states about one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,9 +28,7 @@ pub(super) enum Participation {
 impl Participation {
     pub(super) fn of(record: &Record, singleton: u32) -> Self {
         let Some(candidacies) = Candidacy::all_of(record) else {
-            // The first record of every node has a TCP address, so this member only gossips.
-            let only_gossips = record.version == 0 && record.metadata.stream_addr.is_none();
-            return if only_gossips {
+            return if only_gossips(record) {
                 Self::Absent
             } else {
                 Self::Unknown
@@ -45,6 +43,18 @@ impl Participation {
             Some(true) => Self::Running,
         }
     }
+}
+
+/// Returns whether a member may run singletons that its record cannot list, because they do not fit
+/// or because it is pinned to the first wire version. Every release supports a later one.
+pub(crate) fn may_hide_singletons(record: &Record) -> bool {
+    let is_pinned = record.versions == Versions::FIRST && !only_gossips(record);
+    is_pinned || Candidacy::are_omitted(record)
+}
+
+/// The first record of every node has a TCP address, so a member without one only gossips.
+fn only_gossips(record: &Record) -> bool {
+    record.version == 0 && record.metadata.stream_addr.is_none()
 }
 
 /// The candidacies of this node, by the number of their election.
@@ -131,7 +141,7 @@ impl Candidacies {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::membership::{Metadata, wire::Versions};
+    use crate::membership::Metadata;
 
     #[test]
     fn node_of_an_earlier_release_may_run_any_singleton() {

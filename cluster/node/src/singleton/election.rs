@@ -8,7 +8,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use treewarden_base::task;
 
-use super::candidates::{Candidacies, Participation};
+use super::candidates::{Candidacies, Participation, may_hide_singletons};
 use super::claim::Claim;
 use super::elections::{ActiveWork, Elections};
 use super::line::{Candidate, Line};
@@ -511,7 +511,7 @@ impl SingletonElection {
         ))
     }
 
-    /// Returns whether a member whose candidacies do not fit into its record may run the work. Without
+    /// Returns whether a member whose record cannot list its candidacies may run the work. Without
     /// a lease, such a holder makes way unless it is the `first` in line.
     fn may_have_hidden_holder(&self, first: &NodeId) -> bool {
         let may_hold = |member: &MemberInfo| {
@@ -519,7 +519,7 @@ impl SingletonElection {
             is_eligible && (member.id == *first || self.claim.is_some())
         };
         self.agent.look_by_age(|members| {
-            let mut hidden = members.filter(|member| Candidacy::are_omitted(&member.record));
+            let mut hidden = members.filter(|member| may_hide_singletons(&member.record));
             hidden.any(may_hold)
         })
     }

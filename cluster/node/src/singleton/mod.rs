@@ -69,6 +69,7 @@ mod quorum_contact;
 mod reserve;
 mod vacancy;
 
+pub(crate) use self::candidates::may_hide_singletons;
 pub use election::SingletonElection;
 pub(crate) use elections::Elections;
 pub(crate) use machine::age;

@@ -118,6 +118,22 @@ fn holder_whose_list_does_not_fit_is_not_reported_as_missing() {
 }
 
 #[test]
+fn holder_with_the_first_wire_version_is_not_reported_as_missing() {
+    let mut cluster = Cluster::new(1, 3, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    cluster.run_for(SECOND);
+    cluster.publishes_candidacies = false;
+    cluster.start(1, Kind::Candidate);
+    cluster.run_until("the first term", |cluster| cluster.holder() == Some(1));
+
+    cluster.publishes_candidacies = true;
+    cluster.start(2, Kind::Candidate);
+    cluster.run_for(20 * SECOND);
+    assert_eq!(cluster.holder(), Some(1));
+    assert_eq!(cluster.problems(2, "singleton/leader"), [""; 0]);
+}
+
+#[test]
 fn unreachable_holder_is_reported_as_a_vacancy() {
     let mut cluster = Cluster::new(1, 2, Duration::ZERO);
     cluster.start(0, Kind::Candidate);
