@@ -22,7 +22,7 @@ use treewarden_cluster::{
 use treewarden_runtime::{Actor, AddressState, Failure, Init, WeakActorRef};
 use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext};
 
-use super::{Deposed, OnExit, presence::Presence, tree_child};
+use super::{Deposed, Owner, presence::Presence, tree_child};
 
 /// How long a handover waits for the accepted calls.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -118,7 +118,7 @@ type OwnActor<M> = Arc<OnceLock<WeakActorRef<M>>>;
 
 impl<M: RemoteMessage> Singleton<M> {
     /// Declares the singleton `name`, which is also its cluster-wide name. The child fails to start
-    /// unless the name has 1 to 200 bytes, and differs from those of this node's other `Singleton`s.
+    /// unless the name has 1 to 200 bytes, and differs from those of this node's other singletons.
     ///
     /// `factory` builds the actor when this node becomes the holder, and again at each restart.
     pub fn new<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
@@ -217,12 +217,11 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
         });
 
         // The tree exits only if the actor's first start in a term fails. The cause may be this node.
-        let on_exit = OnExit::Resign;
         let candidate = tree_child(
             name.clone(),
             node.clone(),
             options,
-            on_exit,
+            Owner::Singleton,
             move |term, deposed| {
                 let own_actor = OwnActor::default();
                 let tree = never_giving_up(&name).child(actor(term, own_actor.clone()));

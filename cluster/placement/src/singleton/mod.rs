@@ -2,6 +2,7 @@
 
 mod actor;
 mod presence;
+mod tree_presence;
 
 use std::{
     convert::Infallible,
@@ -23,6 +24,7 @@ use treewarden_runtime::{
 use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree, keys};
 
 pub use self::actor::Singleton;
+use self::tree_presence::TreePresence;
 use crate::succession::Succession;
 
 /// Returns a child that runs a supervision tree while this node is the holder of a singleton. For one
@@ -33,8 +35,16 @@ use crate::succession::Succession;
 ///
 /// `make` builds the tree for each term. The tree is a separate root beside the tree of this child.
 /// If it exits on its own, this child fails with the same reason and is restarted by its
-/// supervisor. The singleton stays on this node if that happens within the margin. A restarted child
-/// waits until its previous tree has exited.
+/// supervisor. That ends the term, and the oldest candidate begins the next one. If this node is the
+/// oldest, the others wait for the restart for as long as the margin. A restarted child waits until
+/// its previous tree has exited.
+///
+/// If the tree runs nowhere for 10 seconds beyond the margin, the health check `singleton/NAME` is
+/// degraded on each node whose start fails or hangs. This child fails to start if this node already
+/// runs a singleton with its name, unless it is exclusive.
+///
+/// This child does not notice a stop during its backoff. Calls to the singleton's name then wait until
+/// their timeout, and a failed start is reported until the child is deleted or another node takes over.
 ///
 /// An actor of the tree can [register](ClusterGroups::register) a cluster-wide name when it starts.
 /// That succeeds even if the entry of its predecessor is still visible.
@@ -66,13 +76,11 @@ pub fn child(
     config: impl Into<SingletonOptions>,
     make: impl Fn(Term) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
-    tree_child(
-        name.into(),
-        node,
-        config.into(),
-        OnExit::Keep,
-        move |term, _deposed| make(term),
-    )
+    let name = name.into();
+    let config = config.into();
+    let presence = TreePresence::new(&node, &name, &config);
+    let owner = Owner::Program(Arc::new(presence));
+    tree_child(name, node, config, owner, move |term, _deposed| make(term))
 }
 
 /// Set when a holder must stop at once, because it has lost its majority or its lease. The next
@@ -90,36 +98,65 @@ impl Deposed {
     }
 }
 
-/// What a holder does with the singleton when its tree exits on its own.
-#[derive(Clone, Copy, PartialEq)]
-enum OnExit {
-    /// It keeps the singleton if the child is restarted within the margin.
-    Keep,
-    /// It lets the next candidate start at once.
-    Resign,
+/// The kind of supervisor that restarts a candidate.
+#[derive(Clone)]
+enum Owner {
+    /// A supervisor of the program. If the tree exits on its own, the node remains a candidate
+    /// for the margin, in which its child can be restarted.
+    Program(Arc<TreePresence>),
+    /// The supervisor of a [`Singleton`], which also runs its checks. If the tree exits on its own,
+    /// the next candidate starts at once.
+    Singleton,
+}
+
+impl Owner {
+    fn presence(&self) -> Option<&TreePresence> {
+        match self {
+            Self::Program(presence) => Some(presence),
+            Self::Singleton => None,
+        }
+    }
+
+    fn end_start(&self) {
+        if let Some(presence) = self.presence() {
+            presence.end_start();
+        }
+    }
 }
 
 fn tree_child(
     name: Arc<str>,
     node: Arc<Node>,
     config: SingletonOptions,
-    on_exit: OnExit,
+    owner: Owner,
     make: impl Fn(Term, Deposed) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
     let make = Arc::new(make);
     let last_tree = LastTree::default();
     Child::task(name.clone(), move |cx| {
-        let election = node.singleton_of_tree(&name, config.clone());
-        let succession = Succession::follow(&node, &election);
-        serve(
-            cx,
-            election,
-            succession,
-            node.groups(),
-            on_exit,
-            make.clone(),
-            last_tree.clone(),
-        )
+        let name = name.clone();
+        let node = node.clone();
+        let config = config.clone();
+        let owner = owner.clone();
+        let make = make.clone();
+        let last_tree = last_tree.clone();
+        async move {
+            // A duplicate must fail before it publishes a candidacy.
+            let _declaration = owner.presence().map(TreePresence::declare).transpose()?;
+
+            let election = node.singleton_of_tree(&name, config);
+            let succession = Succession::follow(&node, &election);
+            serve(
+                cx,
+                election,
+                succession,
+                node.groups(),
+                &owner,
+                make,
+                last_tree,
+            )
+            .await
+        }
     })
     .shutdown(Shutdown::SUPERVISOR)
 }
@@ -150,6 +187,15 @@ impl TreeGuard {
         if let Some(tree) = self.0.take() {
             tree.kill();
             tree.wait().await;
+        }
+    }
+
+    /// Resolves when the tree has completed its start, and never if that fails.
+    async fn started(&self) {
+        // A supervisor handles requests only after its start.
+        match &self.0 {
+            Some(tree) if tree.count_children().await.is_ok() => {}
+            _ => std::future::pending().await,
         }
     }
 
@@ -211,7 +257,7 @@ async fn serve(
     mut election: SingletonElection,
     succession: Succession,
     groups: ClusterGroups,
-    on_exit: OnExit,
+    owner: &Owner,
     make: Arc<impl Fn(Term, Deposed) -> Supervisor>,
     last_tree: LastTree,
 ) -> Result<(), Failure> {
@@ -232,14 +278,15 @@ async fn serve(
     let mut deposed = Deposed::default();
     let held = Held::show(&system, &election);
     loop {
+        let is_start_pending = owner.presence().is_some_and(TreePresence::is_start_pending);
         tokio::select! {
             command = election.next() => match command {
                 Some(SingletonCommand::Begin(term)) => {
                     tracing::info!(singleton = election.name(), epoch = term.epoch, "this node now runs the singleton");
-                    let path = format!("singleton/{}", election.name());
-                    system.emit_event(|| {
-                        SystemEvent::new(path, "singleton.here", "this node now runs the singleton")
-                    });
+                    held.set(true);
+                    if let Some(presence) = owner.presence() {
+                        presence.begin_start();
+                    }
 
                     // Each term gets a new flag, because the previous term may have set its own.
                     deposed = Deposed::default();
@@ -254,16 +301,12 @@ async fn serve(
                     let running = tree.0.insert(supervisor.launch(&system)?);
                     launched.set(running);
                     last_tree.set(running);
-                    held.set(true);
                 }
                 Some(SingletonCommand::Stop) => {
                     drop(name_precedence.take());
+                    owner.end_start();
                     stop(&mut tree, &election, &deposed).await;
                     held.set(false);
-                    let path = format!("singleton/{}", election.name());
-                    system.emit_event(|| {
-                        SystemEvent::new(path, "singleton.gone", "this node no longer runs the singleton")
-                    });
                     election.stopped();
                 }
                 // The node has stopped, and with it the election. The enclosing tree may have other
@@ -273,18 +316,21 @@ async fn serve(
                     break;
                 }
             },
+            () = tree.started(), if is_start_pending => owner.end_start(),
             reason = tree.ended() => {
                 tree.0 = None;
+                held.set(false);
                 election.stopped();
 
                 // A shutdown of the system stops the tree ahead of this child, which is no failure.
                 if system.is_closed() {
+                    owner.end_start();
                     succession.step_down();
                     election.resign();
                     cx.cancelled().await;
                     return Ok(());
                 }
-                if on_exit == OnExit::Resign {
+                if let Owner::Singleton = owner {
                     election.resign();
                 }
                 return Err(Failure::msg(format!("the tree of the singleton ended: {reason}")));
@@ -293,6 +339,7 @@ async fn serve(
         }
     }
 
+    owner.end_start();
     succession.step_down();
     if tree.0.is_some() {
         // The election continues, because the node can lose its majority or its lease in the handover.
@@ -305,20 +352,26 @@ async fn serve(
 
     // The work has stopped, so the next candidate can start at once. Dropping the election would
     // make it wait for the margin.
+    held.set(false);
     election.resign();
     Ok(())
 }
 
-/// Publishes whether this node runs the singleton as a metric, and the required role as a setup.
-/// Dropping it removes both.
-struct Held(Arc<AtomicBool>);
+/// Publishes whether this node runs the singleton as a metric and as events, and the required role as
+/// a setup. Dropping it ends the term, and removes the metric and the setup.
+struct Held {
+    is_held: Arc<AtomicBool>,
+    system: System,
+    path: Arc<str>,
+}
 
 impl Held {
     fn show(system: &System, election: &SingletonElection) -> Self {
         let held = Arc::new(AtomicBool::new(false));
         let weak = Arc::downgrade(&held);
         let name = election.name().to_owned();
-        let setup = Setup::new(keys::singleton::KIND, format!("singleton/{name}")).with(
+        let path = format!("singleton/{name}");
+        let setup = Setup::new(keys::singleton::KIND, path.clone()).with(
             keys::singleton::ROLE,
             election.role().unwrap_or_default().to_owned(),
         );
@@ -334,11 +387,35 @@ impl Held {
             let family = MetricFamily::gauge(keys::singleton_held::METRIC, help);
             Some(vec![family.sample(labels, is_held.into())])
         });
-        Self(held)
+        Self {
+            is_held: held,
+            system: system.clone(),
+            path: path.into(),
+        }
     }
 
     fn set(&self, is_held: bool) {
-        self.0.store(is_held, Ordering::Relaxed);
+        if self.is_held.swap(is_held, Ordering::Relaxed) == is_held {
+            return;
+        }
+        self.system.emit_event(|| {
+            let path = self.path.clone();
+            if is_held {
+                SystemEvent::new(path, "singleton.here", "this node now runs the singleton")
+            } else {
+                SystemEvent::new(
+                    path,
+                    "singleton.gone",
+                    "this node no longer runs the singleton",
+                )
+            }
+        });
+    }
+}
+
+impl Drop for Held {
+    fn drop(&mut self) {
+        self.set(false);
     }
 }
 

@@ -20,12 +20,11 @@ use treewarden_supervisor::TaskContext;
 
 use crate::succession::Succession;
 
-/// How long the actor may be missing beyond the margin before that is reported.
+/// How long the work may be missing beyond the margin before that is reported.
 const GRACE: Duration = Duration::from_secs(10);
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-const REASON: &str = "the actor of the singleton does not start";
 const DETAIL: &str = "its start on this node fails or has not finished, and no other node runs it";
 
 /// The task that starts before the candidate, and stops after it.
@@ -34,36 +33,48 @@ pub(super) struct Presence {
     pub(super) node: Arc<Node>,
     pub(super) name: Arc<str>,
     pub(super) config: SingletonConfig,
-    /// Is notified whenever the actor begins to start on this node.
+    /// Is notified whenever the actor or the tree begins to start on this node.
     pub(super) starts: Arc<Notify>,
 }
 
 impl Presence {
     pub(super) async fn run<M: RemoteMessage>(self, cx: TaskContext) -> Result<(), Failure> {
-        let name = &*self.name;
-        let Some(_declaration) = self.node.groups().declare_singleton(name) else {
-            let message = format!("this node already runs a `Singleton` with the name {name:?}");
-            return Err(Failure::msg(message));
-        };
+        let _declaration = self.declare()?;
         let _steps_down = StepDownOnDrop(&self);
         cx.ready();
 
+        let reason = "the actor of the singleton does not start";
+        let is_running = || self.has_running_actor::<M>();
         tokio::select! {
             biased;
             () = cx.cancelled() => Ok(()),
-            never = self.report_failing_starts(Self::has_running_actor::<M>) => match never {},
+            never = self.report_failing_starts(reason, &is_running) => match never {},
         }
     }
 
+    /// Reserves the singleton's name on this node, until the result is dropped.
+    pub(super) fn declare(&self) -> Result<Arc<()>, Failure> {
+        let name = &*self.name;
+        self.node.groups().declare_singleton(name).ok_or_else(|| {
+            Failure::msg(format!(
+                "this node already runs a singleton with the name {name:?}"
+            ))
+        })
+    }
+
     /// Maintains the health check. The election cannot, because it counts a holder from the start
-    /// of its term.
-    async fn report_failing_starts(&self, has_running_actor: fn(&Self) -> bool) -> Infallible {
+    /// of its term. A start counts as failing until `is_settled` returns `true`.
+    pub(super) async fn report_failing_starts(
+        &self,
+        reason: &'static str,
+        is_settled: &(dyn Fn() -> bool + Sync),
+    ) -> Infallible {
         let is_reported = Arc::new(Mutex::new(false));
         let weak = Arc::downgrade(&is_reported);
         let component = format!("singleton/{}", self.name);
         self.node.system().health().add(move || {
             let is_reported = *weak.upgrade()?.locked();
-            let problem = || HealthProblem::degraded(&component, REASON).with_detail(DETAIL);
+            let problem = || HealthProblem::degraded(&component, reason).with_detail(DETAIL);
             Some(Vec::from_iter(is_reported.then(problem)))
         });
 
@@ -71,10 +82,10 @@ impl Presence {
         loop {
             self.starts.notified().await;
             let began = Instant::now();
-            while !has_running_actor(self) && !self.node.is_leaving() {
+            while !is_settled() && !self.node.is_leaving() {
                 let is_overdue = began.elapsed() >= tolerated;
                 if is_overdue && !std::mem::replace(&mut *is_reported.locked(), true) {
-                    tracing::warn!(singleton = &*self.name, cause = DETAIL, "{REASON}");
+                    tracing::warn!(singleton = &*self.name, cause = DETAIL, "{reason}");
                 }
                 sleep(CHECK_INTERVAL).await;
             }

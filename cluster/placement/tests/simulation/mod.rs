@@ -18,6 +18,7 @@
 //! | `holders` | Which nodes are ready and hold work, under broken links, pauses and failing starts |
 //! | `hosts` | Hosts and keepers through shutdowns and deploys, and with many items |
 //! | `keepers` | Keepers whose items are slow to start or stop, or fail |
+//! | `trees` | A tree as a singleton, which exits, fails to start or hangs |
 //! | `rooms` | Items that a keeper places, for those tests |
 //! | `warnings` | The log of the simulated processes |
 //! | `ledger` | Random calls over every route, and the rules for how each of them ends |
@@ -49,6 +50,7 @@ mod scale;
 #[path = "../../../../app/src/testkit/simulation/socket.rs"]
 mod socket;
 mod topics;
+mod trees;
 mod warnings;
 
 mod trace {
