@@ -21,15 +21,13 @@ use tokio::{
 };
 use treewarden_runtime::{AskError, MessageContext};
 
+use super::Waiting;
 use crate::{
     error::RemoteAskError,
     frame::WireDelivery,
     inbound::deliveries::DeliveryId,
     message::{Cold, Exported, Note, Outgoing, RemoteMessage, Sink, hand_over, next_number},
-    outbound::{
-        peer::{Peer, Target},
-        ticket::{Ticket, Unsent},
-    },
+    outbound::peer::{Peer, Target},
 };
 
 /// The default timeout of a delivery.
@@ -246,20 +244,16 @@ async fn attempt(
         })),
     };
 
-    // The guard unregisters the attempt when this function returns or is cancelled. A timeout in
-    // the wait queue is `Expired`, because the message was certainly not sent.
+    // The guard unregisters the attempt when this function returns or is cancelled.
     let in_flight = InFlight { target, number };
     match target.send(outgoing) {
         // `None` means that the message is queued for the link. With `Some`, it waits for credit or
         // queue capacity.
         Ok(None) => {}
-        Ok(Some(place)) => {
-            let waiting = Waiting { target, place };
-            match timeout_at(deadline, waiting.settled()).await {
-                Ok(Ok(())) => {}
-                Ok(Err(unsent)) => return Err(peer.ask_error(unsent)),
-                Err(_) => return Err(AskError::Expired.into()),
-            }
+        Ok(Some(ticket)) => {
+            Waiting { target, ticket }
+                .until_sent(Some(deadline))
+                .await?
         }
         Err((unsent, outgoing)) => {
             // The error is returned here, so the sink must not report another when it is dropped.
@@ -287,25 +281,6 @@ struct InFlight<'a> {
 impl Drop for InFlight<'_> {
     fn drop(&mut self) {
         self.target.peer.forget_ask(self.number);
-    }
-}
-
-/// A position in the channel's wait queue. Dropping it leaves the queue.
-struct Waiting<'a> {
-    target: &'a Target,
-    place: Arc<Ticket>,
-}
-
-impl Waiting<'_> {
-    async fn settled(&self) -> Result<(), Unsent> {
-        std::future::poll_fn(|cx| self.place.poll(cx.waker())).await
-    }
-}
-
-impl Drop for Waiting<'_> {
-    fn drop(&mut self) {
-        // This has no effect if the message was already sent or has failed.
-        self.target.cancel(&self.place);
     }
 }
 

@@ -8,7 +8,7 @@ pub mod repeatable;
 use std::{
     cell::Cell,
     fmt,
-    future::{Future, IntoFuture},
+    future::{Future, IntoFuture, poll_fn},
     hash::{Hash, Hasher},
     marker::PhantomData,
     mem::ManuallyDrop,
@@ -678,21 +678,10 @@ where
                 outgoing.disarm();
                 return fail_at_once(peer.ask_error(unsent)).await;
             }
-            // The request waits for credit or queue capacity. A `RemoteTell` withdraws it from the
-            // wait queue on a timeout or cancellation.
+            // The request waits for credit or queue capacity.
             Ok(Some(ticket)) => {
-                let sending = RemoteTell {
-                    target,
-                    stage: ManuallyDrop::new(Stage::waiting(message, ticket.clone())),
-                };
-                if by(self.deadline, sending).await.is_none() {
-                    // The request was never sent.
-                    return Err(AskError::Expired.into());
-                }
-                // The ticket has a more precise cause than the error of the tell.
-                if let Poll::Ready(Err(unsent)) = ticket.poll(Waker::noop()) {
-                    return Err(peer.ask_error(unsent));
-                }
+                Waiting { target, ticket }.until_sent(self.deadline).await?;
+                hand_over(message);
             }
         }
 
@@ -717,6 +706,36 @@ async fn by<F: Future>(deadline: Option<Instant>, future: F) -> Option<F::Output
     match deadline {
         Some(deadline) => timeout_at(deadline, future).await.ok(),
         None => Some(future.await),
+    }
+}
+
+/// The position of an ask or a delivery in its channel's wait queue. Dropping it leaves the queue.
+struct Waiting<'a> {
+    target: &'a Target,
+    ticket: Arc<Ticket>,
+}
+
+impl Waiting<'_> {
+    /// Waits until the message is queued for the link. After an error, it is never sent.
+    async fn until_sent(self, deadline: Option<Instant>) -> Result<(), RemoteAskError> {
+        let settled = || poll_fn(|cx| self.ticket.poll(cx.waker()));
+
+        // The link can take the message until the moment of its withdrawal. `Expired` is safe to
+        // retry, so the timer alone must not decide it.
+        if by(deadline, settled()).await.is_none() && self.target.cancel(&self.ticket) {
+            return Err(AskError::Expired.into());
+        }
+
+        // This does not wait, because a ticket is settled under the lock that removes it.
+        let outcome = settled().await;
+        outcome.map_err(|unsent| self.target.peer.ask_error(unsent))
+    }
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        // This has no effect if the message has already left the queue.
+        self.target.cancel(&self.ticket);
     }
 }
 

@@ -4,6 +4,7 @@ mod acknowledged;
 mod backpressure;
 mod context;
 mod credentials;
+mod deadlines;
 mod delivery;
 mod handshake;
 mod hostile;
