@@ -240,6 +240,73 @@ async fn crashed_worker_gets_no_messages_until_restarted() {
     }
 }
 
+/// Returns a router whose worker 1 has exited for recycling, and a key of that worker.
+async fn with_recycled_worker(routing: Routing) -> (Router<Msg>, [Hosted; 3], u64) {
+    let system = system();
+    let router = seeded(routing);
+    let workers = [0, 1, 2].map(|number| hosted(&system, number));
+    for worker in &workers {
+        router.add(worker.reference.clone());
+    }
+    let mut key = 0;
+    while router.ask_by(&key, Msg::Who).await != Ok(1) {
+        key += 1;
+    }
+
+    workers[1].host.renew();
+    settle().await;
+    assert_eq!(workers[1].reference.state(), AddressState::Restarting);
+    (router, workers, key)
+}
+
+#[tokio::test(start_paused = true)]
+async fn recycled_worker_keeps_its_keys_and_gets_no_other_messages() {
+    for routing in ALL {
+        let (router, workers, key) = with_recycled_worker(routing).await;
+        for _ in 0..20 {
+            router.tell(Msg::Count).await.unwrap();
+        }
+        assert_eq!(workers[1].reference.queue_depth(), 0, "{routing:?}");
+
+        router.tell_by(&key, Msg::Count).await.unwrap();
+        assert_eq!(workers[1].reference.queue_depth(), 1, "{routing:?}");
+
+        let asking = soon(router.ask_by(&key, Msg::Who));
+        let (answer, ()) = tokio::join!(asking, async { workers[1].host.start() });
+        assert_eq!(answer, Ok(1), "{routing:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn broadcast_includes_a_recycled_worker() {
+    let (router, workers, _) = with_recycled_worker(Routing::RoundRobin).await;
+    assert_eq!(router.broadcast(Msg::Count).await.missed, 0);
+    assert_eq!(workers[1].reference.queue_depth(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn gather_waits_for_a_recycled_worker() {
+    let (router, workers, _) = with_recycled_worker(Routing::RoundRobin).await;
+    let gathering = soon(router.gather(Msg::Who));
+    let (gathered, ()) = tokio::join!(gathering, async { workers[1].host.start() });
+    assert_eq!(gathered.unwrap().answers.len(), 3);
+}
+
+#[tokio::test(start_paused = true)]
+async fn recycled_worker_that_is_stopped_or_ejected_loses_its_keys() {
+    for is_ejected in [false, true] {
+        let (router, workers, key) = with_recycled_worker(Routing::RoundRobin).await;
+        if is_ejected {
+            router.eject(&workers[1].reference, None);
+        } else {
+            workers[1].reference.stop();
+        }
+        router.tell_by(&key, Msg::Count).await.unwrap();
+        assert_eq!(router.broadcast(Msg::Count).await.missed, 1);
+        assert_eq!(workers[1].reference.queue_depth(), 0);
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn message_is_returned_when_no_worker_is_eligible() {
     let pool = Pool::of(0, seeded(Routing::LeastLoaded)).await;

@@ -48,6 +48,9 @@ pub trait Routes: Send + Sync {
 }
 
 /// The targets that a router uses. It moves to the next tier only if no target is in the one before.
+///
+/// A message that is meant for particular targets starts at [`Recycled`](Self::Recycled), because
+/// no other target can replace them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tier {
     /// The targets that are available and not ejected.
@@ -70,6 +73,14 @@ impl Tier {
         Self::first(|tier| others().any(|target| tier.admits(target)))
     }
 
+    /// Returns this tier, widened to include the targets that are being recycled.
+    pub(super) fn with_recycled(self) -> Self {
+        match self {
+            Self::Eligible | Self::Recycled => Self::Recycled,
+            Self::Failing => Self::Failing,
+        }
+    }
+
     fn first(has_target: impl Fn(&Self) -> bool) -> Self {
         let first = [Self::Eligible, Self::Recycled]
             .into_iter()
@@ -79,9 +90,9 @@ impl Tier {
 
     #[inline]
     pub(super) fn admits<T: Target>(self, target: &T) -> bool {
-        // A recycled target may have started in between, so its availability is read second.
-        let takes_messages =
-            (self != Self::Eligible && target.is_recycled()) || target.is_available();
+        // A recycling can begin or end between two reads, so availability is read on both sides.
+        let takes_messages = target.is_available()
+            || (self != Self::Eligible && (target.is_recycled() || target.is_available()));
         takes_messages
             && match self {
                 Self::Eligible | Self::Recycled => !target.measured().is_ejected(),
@@ -206,7 +217,12 @@ impl Balancer {
         let mut candidates = TargetCandidates {
             targets,
             is_excepted,
-            tier: Tier::Eligible,
+            // A recycled target has the earlier messages of its keys, so it keeps those keys.
+            tier: if key.is_some() {
+                Tier::Recycled
+            } else {
+                Tier::Eligible
+            },
             near_alone: self.stays_near && key.is_none(),
             decay: self.decay(),
             now: OnceCell::new(),

@@ -72,7 +72,8 @@ pub use self::{
 /// Cheap to clone; all clones are the same router. You can add and remove workers at any time. A
 /// worker that is restarting, stopped, about to end or ejected gets nothing until it is back; if
 /// none is left, the message is returned. A worker that has not finished its first start is
-/// used, and its messages wait.
+/// used, and its messages wait. A worker that is being recycled still gets the messages of its
+/// keys, broadcasts and gathers, which wait for its next incarnation.
 ///
 /// ```
 /// use treewarden_runtime::{Actor, Context, Failure, Reply, Router, Routing, System};
@@ -314,7 +315,8 @@ impl<M: Send + 'static> Router<M> {
     }
 
     /// Sends `message` to the worker that `key` belongs to, and waits if that worker is full. While
-    /// that worker is not eligible, the key belongs to another one.
+    /// that worker is not eligible, the key belongs to another one, unless the worker is only being
+    /// recycled.
     ///
     /// The messages of a key stay in order if each tell is awaited before the next. Concurrent tells,
     /// as in `join_all`, have no order.
@@ -361,7 +363,7 @@ impl<M: Send + 'static> Router<M> {
     }
 
     /// Asks the worker that owns `key`. While that worker is ineligible, another worker owns the
-    /// key.
+    /// key, unless the worker is only being recycled.
     pub fn ask_by<K, T, F>(&self, key: &K, question: F) -> RoutedAsk<'_, M, T, F>
     where
         K: Hash + ?Sized,
@@ -371,10 +373,10 @@ impl<M: Send + 'static> Router<M> {
         RoutedAsk::new(self, Some(hash_of(key)), question)
     }
 
-    /// Sends a clone of `message` to every eligible worker, and returns how many accepted it. The
-    /// router waits for all full workers concurrently, so none delays another. So it takes as long
-    /// as the slowest of them, or until that one stops; a timeout around it is safe. With more than
-    /// 4096 workers, the future yields to other tasks in between.
+    /// Sends a clone of `message` to every worker that is eligible or being recycled, and returns
+    /// how many accepted it. The router waits for all full workers concurrently, so none delays
+    /// another. So it takes as long as the slowest of them, or until that one stops; a timeout
+    /// around it is safe. With more than 4096 workers, the future yields to other tasks in between.
     ///
     /// Cancel safety: dropping the future skips the workers that are still full.
     pub async fn broadcast(&self, message: M) -> Broadcast
@@ -384,8 +386,8 @@ impl<M: Send + 'static> Router<M> {
         broadcast(self, message).await
     }
 
-    /// Asks every worker that is eligible, each with a message that `question` makes. See
-    /// [`Gather`].
+    /// Asks every worker that is eligible or being recycled, each with a message that `question`
+    /// makes. See [`Gather`].
     ///
     /// ```
     /// # use std::time::Duration;

@@ -252,8 +252,8 @@ where
     answer.map_err(|error| R::ask_error(Some(error)))
 }
 
-/// Sends a clone of `message` to every eligible target, and waits concurrently for those that are
-/// full.
+/// Sends a clone of `message` to every target that is eligible or being recycled, and waits
+/// concurrently for those that are full.
 pub async fn broadcast<R>(router: &R, message: MessageOf<R>) -> Broadcast
 where
     R: Routes,
@@ -264,7 +264,7 @@ where
     let mut full = Vec::new();
     let mut pass = Pass {
         unvisited: targets.iter(),
-        tier: Tier::of(&targets),
+        tier: Tier::of(&targets).with_recycled(),
         message,
     };
     coop::cooperate(1).await;

@@ -91,6 +91,7 @@ impl<M: Send + 'static> Target for Worker<M> {
         cell.core.is_renewed()
             && matches!(cell.core.last_exit(), Some(ExitReason::Shutdown))
             && !cell.queue.is_closed()
+            && !cell.core.is_ending()
     }
 
     fn is_current(&self) -> bool {
