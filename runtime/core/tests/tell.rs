@@ -508,3 +508,46 @@ async fn self_tell_to_a_full_mailbox_returns_the_message() {
         }
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn self_tell_uses_free_capacity_although_the_handler_never_suspends() {
+    const FILLER: u64 = 0;
+    const TELLS_ITSELF: u64 = 1;
+    const WAITED: u64 = 2;
+    const OWN: u64 = 3;
+
+    struct Eager(tokio::sync::mpsc::UnboundedSender<u64>);
+
+    impl Actor for Eager {
+        type Msg = u64;
+        type Error = Failure;
+
+        async fn handle(&mut self, n: u64, cx: &mut Context<Self>) -> Result<(), Failure> {
+            if n == TELLS_ITSELF {
+                // Combinators such as `select!` poll again without returning to the run loop.
+                let myself = cx.myself();
+                let mut tell = myself.tell(OWN);
+                while poll!(&mut tell).is_pending() {}
+            } else if n != FILLER {
+                self.0.send(n)?;
+            }
+            Ok(())
+        }
+    }
+
+    let by_count = Mailbox::bounded(1024);
+    let by_weight = Mailbox::bounded(1024).weigh(1 << 20, |_: &u64| 1);
+    for mailbox in [by_count, by_weight] {
+        let (handled, mut heard) = tokio::sync::mpsc::unbounded_channel();
+        let options = SpawnOptions::new().mailbox(mailbox);
+        let eager = system().spawn_with(options, Eager(handled)).unwrap();
+        for position in 0..1024 {
+            let message = if position == 10 { TELLS_ITSELF } else { FILLER };
+            eager.try_tell(message).unwrap();
+        }
+        soon(eager.tell(WAITED)).await.unwrap();
+
+        assert_eq!(soon(heard.recv()).await, Some(WAITED));
+        assert_eq!(soon(heard.recv()).await, Some(OWN));
+    }
+}

@@ -193,6 +193,23 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         polled.map_err(|envelope| self.cell.tell_error(Rejected::Closed(envelope)))
     }
 
+    /// Ends the wait of an actor for its own mailbox. It would last forever, because no more capacity
+    /// can become free before the handler ends.
+    fn end_own_wait(
+        &mut self,
+        key: &WaitKey,
+        cx: &mut Context<'_>,
+    ) -> Poll<Result<(), TellError<M>>> {
+        // The capacity that is already free may be enough for the earlier senders and for this one.
+        self.cell.queue.serve_waiters();
+        let Some(envelope) = self.cell.queue.cancel_wait(key) else {
+            return Poll::Ready(Ok(()));
+        };
+
+        let rejected = Stage::Rejected(TellError::Full(envelope.message));
+        self.poll_slow(Box::new(rejected), cx)
+    }
+
     /// Polls a tell whose message was not queued at once. The caller has taken `stage` out of
     /// `self`, so every path that returns `Pending` must put it back.
     #[cold]
@@ -212,12 +229,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
             Stage::Rejected(error) => return Poll::Ready(Err(error)),
             Stage::Unpolled(key) => match self.poll_wait(&key, cx) {
                 Poll::Ready(told) => return Poll::Ready(told),
-                Poll::Pending if self.is_to_myself() => {
-                    // Suspending the handler publishes free capacity, which may serve this sender.
-                    // Poll again to check.
-                    cx.waker().wake_by_ref();
-                    Stage::Waiting(key, None)
-                }
+                Poll::Pending if self.is_to_myself() => return self.end_own_wait(&key, cx),
                 Poll::Pending => {
                     let registration = deadlock::begin_capacity_wait(self.cell, &key, cx.waker());
                     Stage::Waiting(key, registration)
@@ -225,15 +237,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
             },
             Stage::Waiting(key, mut registration) => match self.poll_wait(&key, cx) {
                 Poll::Ready(told) => return Poll::Ready(told),
-                // An actor that waits for its own mailbox would wait forever, because no capacity
-                // can become free before its handler ends.
-                Poll::Pending if self.is_to_myself() => {
-                    return Poll::Ready(match self.cell.queue.cancel_wait(&key) {
-                        Some(envelope) => Err(TellError::Full(envelope.message)),
-                        // The message was queued in the meantime.
-                        None => Ok(()),
-                    });
-                }
+                Poll::Pending if self.is_to_myself() => return self.end_own_wait(&key, cx),
                 Poll::Pending => {
                     let cell = self.cell;
                     match deadlock::poll_capacity_wait(cell, &key, &mut registration, cx.waker()) {

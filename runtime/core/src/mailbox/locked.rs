@@ -336,6 +336,14 @@ impl<T> Locked<T> {
         poll.map_err(|message| message.value)
     }
 
+    pub(super) fn serve_waiters(&self) {
+        let wakers = self.serve_in(&mut lock(&self.state));
+        if !wakers.is_empty() {
+            self.notify();
+            wake_all(wakers);
+        }
+    }
+
     pub(super) fn cancel_wait(&self, key: &WaitKey) -> Option<T> {
         let ((message, _waker), wakers) = {
             let mut state = lock(&self.state);

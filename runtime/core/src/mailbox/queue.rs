@@ -229,6 +229,15 @@ impl<T> Queue<T> {
         }
     }
 
+    /// Moves as many waiting messages into the queue as fit. The consumer does that only in batches
+    /// and before it pauses, so senders can be waiting while there is free capacity.
+    pub(crate) fn serve_waiters(&self) {
+        match &self.kind {
+            Kind::Fifo { fifo, .. } => fifo.serve_waiters(),
+            Kind::Locked(locked) => locked.serve_waiters(),
+        }
+    }
+
     /// Calls `act` with the wait list, for code that observes the waiting senders. `act` must not
     /// block.
     pub(crate) fn with_line<R>(&self, act: impl FnOnce(&mut dyn Watchable) -> R) -> R {

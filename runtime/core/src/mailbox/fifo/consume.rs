@@ -13,7 +13,6 @@ use super::position::{
     EMPTY, INSTALLING, NEXT, NOBLOCK, PARKED, TO_FIRST_SLOT, WAITERS, at_slot, number, offset,
     position, tail_at_installing, tail_at_slot,
 };
-use super::send::Entry;
 
 /// The consumer. A queue has at most one at a time, on which the `SAFETY` comments rely.
 pub(in crate::mailbox) struct FifoConsumer<'a, T> {
@@ -166,7 +165,7 @@ impl<T> FifoConsumer<'_, T> {
         if tail & WAITERS != 0
             && number(position(tail)).saturating_sub(number(head)) <= fifo.capacity / 2
         {
-            self.serve();
+            fifo.serve();
         }
     }
 
@@ -177,49 +176,9 @@ impl<T> FifoConsumer<'_, T> {
             .store(number(fifo.head.load(Relaxed)), SeqCst);
         dekker();
         if fifo.tail.load(SeqCst) & WAITERS != 0 {
-            self.serve();
+            fifo.serve();
         }
         self.wake_served();
-    }
-
-    /// Moves as many messages as fit from the wait list into the queue, and wakes the first of
-    /// their senders.
-    #[cold]
-    fn serve(&self) {
-        let fifo = self.fifo;
-        let (late, first) = {
-            let mut line = lock(&fifo.line);
-            let late = line.take_served();
-            let head = number(fifo.head.load(Relaxed));
-            while !line.is_empty() {
-                // Timers can keep the queue full with messages in reserved slots. When only those
-                // are left, one sender enters regardless, or it could wait forever.
-                let entry = if head >= line.ahead_end() {
-                    Entry::Reserved
-                } else {
-                    Entry::FromLine
-                };
-                let Ok(reserved) = fifo.reserve(1, entry) else {
-                    break;
-                };
-                line.set_ahead_end(reserved.number + 1);
-
-                let waiter = line
-                    .pop_front()
-                    .expect("the wait queue is locked and was not empty");
-                // SAFETY: This thread has reserved exactly one slot, and this is its only write.
-                // The consumer is running, so it needs no wake-up.
-                unsafe { reserved.write(0, waiter.value) };
-                line.put_off(waiter.waker);
-            }
-            if line.is_empty() {
-                fifo.tail.fetch_and(!WAITERS, SeqCst);
-            }
-            (late, line.next_served())
-        };
-        fifo.owes_wakes.store(true, Relaxed);
-        wake_all(late);
-        wake_all(first);
     }
 
     /// Wakes all served senders that another sender has not woken yet.
@@ -265,7 +224,7 @@ impl<T> FifoConsumer<'_, T> {
             }
         }
         if tail & WAITERS != 0 {
-            self.serve();
+            fifo.serve();
         }
         false
     }

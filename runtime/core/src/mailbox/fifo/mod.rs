@@ -22,7 +22,8 @@
 //! * `head_start` is the first slot of `head_block`, or of the short block that will become it. The
 //!   consumer writes it.
 //! * `spares` holds blocks for reuse (see `spares`). Any thread may change it.
-//! * `owes_wakes` is set if `line` may hold wakers of served senders. The consumer writes it.
+//! * `owes_wakes` is set if `line` may hold wakers of served senders. The thread that has served
+//!   them sets it, and the consumer clears it.
 //! * `line` is the wait list. WAITERS is set and cleared only under its lock.
 //!
 //! # Why it is sound

@@ -32,7 +32,7 @@ pub(super) struct Reserved<T> {
     first: usize,
     count: usize,
     /// The number of the first message.
-    pub(super) number: u64,
+    number: u64,
     /// Whether the consumer is parked. If so, the holder must wake it after writing all slots.
     pub(super) wakes: bool,
 }
@@ -203,6 +203,57 @@ impl<T> Fifo<T> {
         };
         wake_all(next);
         cancelled.map(|(value, _waker)| value)
+    }
+
+    /// Moves as many messages as fit from the wait list into the queue, and wakes the first of
+    /// their senders. Returns whether the consumer needs a wake-up, unless it is the caller.
+    #[cold]
+    pub(super) fn serve(&self) -> bool {
+        let mut wakes = false;
+        let (late, first) = {
+            let mut line = lock(&self.line);
+            let late = line.take_served();
+            let head = number(self.head.load(Relaxed));
+            while !line.is_empty() {
+                // Timers can keep the queue full with messages in reserved slots. When only those
+                // are left, one sender enters regardless, or it could wait forever.
+                let entry = if head >= line.ahead_end() {
+                    Entry::Reserved
+                } else {
+                    Entry::FromLine
+                };
+                let Ok(reserved) = self.reserve(1, entry) else {
+                    break;
+                };
+                line.set_ahead_end(reserved.number + 1);
+
+                let waiter = line
+                    .pop_front()
+                    .expect("the wait queue is locked and was not empty");
+                // SAFETY: This thread has reserved exactly one slot, and this is its only write.
+                unsafe { reserved.write(0, waiter.value) };
+                wakes |= reserved.wakes;
+                line.put_off(waiter.waker);
+            }
+            if line.is_empty() {
+                self.tail.fetch_and(!WAITERS, SeqCst);
+            }
+            (late, line.next_served())
+        };
+        self.owes_wakes.store(true, Relaxed);
+        wake_all(late);
+        wake_all(first);
+        wakes
+    }
+
+    pub(in crate::mailbox) fn serve_waiters(&self) {
+        if self.serve() {
+            self.signal.wake();
+        }
+
+        // The consumer may not pause again soon, so it cannot repair a broken chain of wake-ups.
+        let served = lock(&self.line).take_served();
+        wake_all(served);
     }
 
     pub(in crate::mailbox) fn with_line<R>(&self, act: impl FnOnce(&mut dyn Watchable) -> R) -> R {
