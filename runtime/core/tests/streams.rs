@@ -10,7 +10,8 @@ use tokio::sync::{Notify, mpsc, oneshot};
 use treewarden_runtime::host::{HostSpec, Life, Observer};
 use treewarden_runtime::{
     Actor, ActorRef, AddressState, Attachment, Context, DeadLetterReason, Failure, Init, Mailbox,
-    Overflow, Recipient, Shedding, SpawnOptions, System, TellError, of_receiver,
+    MailboxLoad, OnFull, Overflow, OverflowPolicy, Recipient, Shedding, SpawnOptions, System,
+    TellError, of_receiver,
 };
 
 type Attach = Box<dyn FnOnce(&mut Context<Pool>) -> Attachment + Send>;
@@ -329,6 +330,32 @@ async fn sink_waits_for_capacity_and_returns_rejected_items() {
     pool.closed().await;
     let error = sink.send(6_u64).await.unwrap_err();
     assert!(matches!(error, TellError::Gone(Msg::Item(6))), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn sink_obeys_the_first_refusal_of_a_custom_policy() {
+    struct RefusesOnce(AtomicU64);
+    impl OverflowPolicy for RefusesOnce {
+        fn on_full(&self, _: &MailboxLoad) -> OnFull {
+            match self.0.fetch_add(1, Ordering::Relaxed) {
+                0 => OnFull::Refuse,
+                _ => OnFull::Wait,
+            }
+        }
+    }
+
+    let log = Log::default();
+    let mailbox = Mailbox::bounded(1).overflow_policy(RefusesOnce(AtomicU64::new(0)));
+    let pool =
+        System::new("test").spawn_with(SpawnOptions::new().mailbox(mailbox), Pool::new(&log));
+    let mut sink = pool.expect("no name to clash").sink(Msg::Item);
+    sink.send(1_u64).await.unwrap();
+    let refused = sink.send(2_u64).await;
+    assert!(matches!(refused, Err(TellError::Full(Msg::Item(2)))));
+
+    sink.send(3_u64).await.unwrap();
+    settle().await;
+    assert_eq!(taken(&log), "1 3");
 }
 
 #[tokio::test]

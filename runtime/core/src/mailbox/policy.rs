@@ -166,8 +166,11 @@ impl ByClass {
 ///
 /// Called by the sender's thread, with no lock held, once for each send that found the mailbox
 /// full. If capacity has become free when the policy returns, the message is queued regardless of
-/// its decision. A panic propagates to the sender, whose message is lost with it. A link offers
-/// the message of another node again when it starts to wait, so the policy can see that one twice.
+/// its decision. A panic propagates to the sender, whose message is lost with it.
+///
+/// The number of calls is not a number of messages. Routers, topics, sinks, keyed actors and links
+/// from other nodes first try a send that does not wait. If the message comes back, they may send it
+/// again, and the policy then decides again.
 pub trait OverflowPolicy: Send + Sync + 'static {
     /// Decides about one message that found the mailbox full.
     fn on_full(&self, load: &MailboxLoad) -> OnFull;

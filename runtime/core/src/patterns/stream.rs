@@ -384,17 +384,24 @@ impl<M: Send + 'static, T, F: FnMut(T) -> M> Sink<T> for ActorSink<M, F> {
 
     fn start_send(mut self: Pin<&mut Self>, item: T) -> Result<(), TellError<M>> {
         let message = (self.message)(item);
-        match self.target.try_tell(message) {
-            // A second offer would count as shed again. The error is returned by the next poll.
-            Err(error @ TellError::Full(_)) if self.target.cell.queue.sheds_load() => {
-                self.telling = Some(Box::pin(std::future::ready(Err(error))));
+        match self.target.cell.push(Envelope::bare(message)) {
+            // A refusal is final, because the policy would count and judge a second offer again.
+            // The error is returned by the next poll.
+            Err(Rejected::Refused(envelope)) => {
+                let error = TellError::Full(envelope.message);
+                self.telling = Some(Box::pin(async {
+                    // The caller may retry in a loop.
+                    coop::cooperate(1).await;
+                    Err(error)
+                }));
                 Ok(())
             }
-            Err(TellError::Full(message)) => {
+            Err(Rejected::Full(Envelope { message, .. })) => {
                 let target = self.target.clone();
                 self.telling = Some(Box::pin(async move { target.tell(message).await }));
                 Ok(())
             }
+            Err(rejected) => Err(self.target.cell.tell_error(rejected)),
             // A sink that never waits would keep the other tasks from its worker.
             Ok(()) if coop::spend(1) && coop::must_yield() => {
                 self.telling = Some(Box::pin(async {
@@ -403,7 +410,7 @@ impl<M: Send + 'static, T, F: FnMut(T) -> M> Sink<T> for ActorSink<M, F> {
                 }));
                 Ok(())
             }
-            told => told,
+            Ok(()) => Ok(()),
         }
     }
 
