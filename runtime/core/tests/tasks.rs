@@ -260,6 +260,18 @@ async fn an_actor_that_drains_handles_the_results_of_its_tasks() {
     assert_eq!(lines(&log), ["queued", "result", "stopped"]);
 }
 
+#[tokio::test(start_paused = true)]
+async fn stop_ends_a_drain_that_waits_for_an_endless_chain_of_tasks() {
+    let (worker, _) = worker(8);
+    worker.tell(Msg::Poll).await.unwrap();
+    worker.drain();
+    assert!(timeout(SECOND, worker.closed()).await.is_err());
+
+    worker.stop();
+    let reason = timeout(SECOND, worker.closed()).await;
+    assert!(matches!(reason, Ok(ExitReason::Normal)));
+}
+
 #[tokio::test]
 async fn drain_handles_a_result_that_arrives_just_as_it_checks() {
     struct Piper;

@@ -272,7 +272,9 @@ impl<M> ActorRef<M> {
     /// dead letters.
     ///
     /// The drain also waits for the actor's [tasks](crate::Context::pipe), and handles their results.
-    /// If each result starts another task, the drain does not end. Use [`stop`](Self::stop) then.
+    /// That includes tasks that start during the drain, as with `TaskTracker::wait` in tokio-util,
+    /// so a request that takes several steps is completed. Drive endless work with a timer or an
+    /// attached stream instead of a chain of tasks, or end it with [`stop`](Self::stop).
     ///
     /// If other nodes can call the actor, its mailbox stays open until the messages that they have
     /// already sent are in it.
