@@ -34,6 +34,10 @@ const UNNAMED_DELAY: Duration = Duration::ZERO;
 #[cfg(feature = "http")]
 pub(crate) const GRPC_PUSHBACK: &str = "grpc-retry-pushback-ms";
 
+/// The header with which a gRPC server marks `Refusal::TooLarge`.
+#[cfg(feature = "tonic")]
+const GRPC_TOO_LARGE: &str = "treewarden-too-large";
+
 /// Classifies the error of an ask. A refused or shed request means overload.
 ///
 /// `TooLarge`, `TooMany` and `NotEncoded` are permanent, and count as having had no effect because
@@ -209,7 +213,7 @@ fn retry_after(headers: &http::HeaderMap) -> Option<Duration> {
 /// |---|---|---|
 /// | `UNAVAILABLE` and `RESOURCE_EXHAUSTED` with a delay in `grpc-retry-pushback-ms` | not handled | yes |
 /// | The same with a negative delay, which forbids a retry | permanent | yes |
-/// | `RESOURCE_EXHAUSTED` from [`Refusal::TooLarge`](crate::http::Refusal::TooLarge) | permanent | no |
+/// | `RESOURCE_EXHAUSTED` with `treewarden-too-large`, from [`Refusal::TooLarge`](crate::http::Refusal::TooLarge) | permanent | no |
 /// | Any other `RESOURCE_EXHAUSTED` without a delay, which can mean a quota or a size limit | maybe handled | yes |
 /// | Any code after a refused connection | not handled | no |
 /// | `UNAVAILABLE`, `DEADLINE_EXCEEDED`, `CANCELLED`, `INTERNAL`, `UNKNOWN`, `DATA_LOSS`, `OUT_OF_RANGE` | maybe handled | no |
@@ -225,7 +229,6 @@ fn retry_after(headers: &http::HeaderMap) -> Option<Duration> {
 #[must_use]
 pub fn grpc(status: &tonic::Status) -> Failed {
     use tonic::Code;
-    use treewarden_runtime::http::Refusal;
 
     // A status with a source was created in this process, from an error of the transport.
     if let Some(source) = status.source() {
@@ -241,7 +244,7 @@ pub fn grpc(status: &tonic::Status) -> Failed {
         (Code::Unavailable | Code::ResourceExhausted, Some(None)) => {
             Class::Permanent.after(UNNAMED_DELAY)
         }
-        (Code::ResourceExhausted, None) if status.message() == Refusal::TooLarge.text() => {
+        (Code::ResourceExhausted, None) if status.metadata().contains_key(GRPC_TOO_LARGE) => {
             Class::Permanent.into()
         }
         (Code::ResourceExhausted, None) => Class::MaybeHandled.after(UNNAMED_DELAY),

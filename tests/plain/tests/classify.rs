@@ -133,6 +133,24 @@ fn too_large_request_is_permanent_over_grpc_too() {
     assert_eq!(classify::grpc(&too_large.into()), classify::ask(&too_large));
 }
 
+#[test]
+fn text_of_a_grpc_status_does_not_decide_its_class() {
+    use treewarden::http::Refusal;
+
+    let foreign = Status::resource_exhausted(Refusal::TooLarge.text());
+    assert_eq!(classify::grpc(&foreign), MaybeHandled.after(ZERO));
+
+    let of_handler = Status::from(Refusal::TooLarge);
+    let of_layer = Refusal::TooLarge.respond::<()>(true);
+    for status in [
+        of_handler,
+        Status::from_header_map(of_layer.headers()).unwrap(),
+    ] {
+        let reworded = Status::with_metadata(status.code(), "", status.metadata().clone());
+        assert_eq!(classify::grpc(&reworded), Permanent.into());
+    }
+}
+
 /// Returns the error of each attempt, and then the last one again.
 fn failing(errors: &[AskError]) -> impl FnMut(Attempt) -> Ready<Result<(), AskError>> {
     |attempt| ready(Err(errors[errors.len().min(attempt.number as usize) - 1]))

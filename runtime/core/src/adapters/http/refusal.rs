@@ -15,6 +15,8 @@ pub(super) const RETRY_AFTER_SECS: HeaderValue = HeaderValue::from_static("1");
 /// The same retry delay for gRPC, in milliseconds.
 pub(super) const PUSHBACK_MS: &str = "1000";
 pub(super) const PUSHBACK: &str = "grpc-retry-pushback-ms";
+/// The gRPC header that distinguishes [`Refusal::TooLarge`] from an overload with the same code.
+pub(super) const TOO_LARGE: &str = "treewarden-too-large";
 
 /// The reason why a request failed, in the terms of HTTP and gRPC.
 ///
@@ -33,7 +35,8 @@ pub enum Refusal {
     /// The actor is stopped, its node can't be reached, or it has refused the retry of a request
     /// that may have been handled. 502; `UNAVAILABLE`.
     Gone,
-    /// The message is larger than the mailbox may hold. 413; `RESOURCE_EXHAUSTED`.
+    /// The message is larger than the mailbox may hold. 413; `RESOURCE_EXHAUSTED` with
+    /// `treewarden-too-large`.
     TooLarge,
     /// The actor failed while it handled the request, or never answered. 500; `INTERNAL`.
     Failed,
@@ -124,6 +127,9 @@ impl Refusal {
         headers.insert("grpc-message", HeaderValue::from_static(self.text()));
         if self.asks_for_retry() {
             headers.insert(PUSHBACK, HeaderValue::from_static(PUSHBACK_MS));
+        }
+        if self == Self::TooLarge {
+            headers.insert(TOO_LARGE, HeaderValue::from_static("true"));
         }
         response
     }

@@ -5,7 +5,7 @@ use tonic::{Code, Status, metadata::MetadataValue, server::NamedService};
 
 use super::{
     Refusal, RequestService,
-    refusal::{PUSHBACK, PUSHBACK_MS},
+    refusal::{PUSHBACK, PUSHBACK_MS, TOO_LARGE},
 };
 use crate::{AskError, PushError, RouteError, RoutedAskError, TellError};
 
@@ -20,6 +20,10 @@ impl From<Refusal> for Status {
         if refusal.asks_for_retry() {
             let pushback = MetadataValue::from_static(PUSHBACK_MS);
             status.metadata_mut().insert(PUSHBACK, pushback);
+        }
+        if refusal == Refusal::TooLarge {
+            let marker = MetadataValue::from_static("true");
+            status.metadata_mut().insert(TOO_LARGE, marker);
         }
         status
     }
