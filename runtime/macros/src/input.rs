@@ -12,7 +12,7 @@ use syn::{
 use crate::{
     arguments::{Arguments, facade},
     errors::Errors,
-    expand::inherited,
+    expand::{inherited, selected},
     method::{self, Mark, Method},
     remote::WireType,
     types::{bare, generics_of, last_segment, require_send},
@@ -226,7 +226,7 @@ fn check_block(block: &mut ItemImpl) -> Result<Ident> {
 fn check_hooks(hooks: Vec<ImplItemFn>, errors: &mut Errors) -> Vec<ImplItemFn> {
     let mut seen = HashSet::new();
     let kept = hooks.into_iter().filter(|hook| {
-        let is_conditional = hook.attrs.iter().any(|a| a.path().is_ident("cfg"));
+        let is_conditional = !selected(&hook.attrs, &["cfg"]).is_empty();
         let is_good = is_conditional || seen.insert(hook.sig.ident.clone());
         if !is_good {
             errors.at(&hook.sig.ident, "this hook is there twice: leave one out");

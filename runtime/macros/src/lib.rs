@@ -102,8 +102,9 @@ use proc_macro::TokenStream;
 ///   because the message outlives the call.
 /// - Synchronous code replaces `.await` with `.blocking(timeout)`.
 /// - Documentation, `cfg`, `deprecated` and visibility are copied from the method. A lint that the
-///   method or the block allows is allowed in the generated code too. Attributes inside `cfg_attr`
-///   are neither copied nor recognized as markers.
+///   method or the block allows is allowed in the generated code too. Inside `cfg_attr`, these
+///   attributes are copied with their condition. A marker such as `#[tell]` is always written
+///   directly; for a conditional message, put `cfg` on its method.
 /// - An error becomes the actor's error with `?`, and the
 ///   [`Failure`](../treewarden_runtime/struct.Failure.html) names the line at which the method
 ///   declares its return type.

@@ -236,7 +236,7 @@ fn read_with(
     };
 
     // Only these attributes also apply to the generated variant or client method.
-    let copied = ["doc", "cfg", "deprecated", "allow", "expect"];
+    let copied = ["doc", "cfg", "deprecated", "allow", "expect", "cfg_attr"];
     Some(Method {
         name: signature.ident.clone(),
         variant: variant(&signature.ident),
@@ -274,9 +274,10 @@ fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) ->
     }
 
     must_be_owned(ty, errors);
-    for attribute in argument.attrs.iter().filter(|a| a.path().is_ident("cfg")) {
+    let cfgs = selected(&argument.attrs, &["cfg"]);
+    if !cfgs.is_empty() {
         let what = "an argument of a message is always there: put the `cfg` on the method";
-        errors.at(attribute, what);
+        errors.at(&cfgs, what);
     }
 
     // In a tell, a `Reply` is an ordinary field.

@@ -927,3 +927,53 @@ async fn generic_context_of_the_user_is_an_ordinary_argument() {
     let runner = RunnerClient::from(system.spawn(Runner));
     assert_eq!(runner.run(job::Context(7), &job::Context(1)).await, Ok(8));
 }
+
+/// Each `expect` fails the build unless the generated code causes its warning.
+#[deny(unfulfilled_lint_expectations, deprecated)]
+mod conditional_attributes {
+    use treewarden::prelude::*;
+
+    #[deprecated]
+    struct Legacy;
+
+    struct Conditional;
+
+    #[treewarden::actor]
+    impl Conditional {
+        #[tell]
+        #[cfg_attr(test, inline, cfg_attr(true, deprecated(note = "use `current`")))]
+        fn old(&self) {}
+
+        #[tell]
+        #[cfg_attr(not(test), deprecated)]
+        fn current(&self) {}
+
+        #[tell]
+        #[cfg_attr(test, expect(deprecated))]
+        fn put(&self, _old: Legacy) {}
+
+        #[tell]
+        #[cfg_attr(test, cfg(false))]
+        fn absent(&self, _missing: NoSuchType) {}
+
+        #[tell]
+        #[cfg_attr(not(test), cfg(false))]
+        fn present(&self) {}
+
+        #[hook]
+        #[cfg_attr(test, cfg(false))]
+        fn label(_: &ConditionalMsg) -> &'static str {
+            "absent"
+        }
+    }
+
+    #[tokio::test]
+    async fn attributes_in_cfg_attr_apply_to_the_generated_code() {
+        let client = ConditionalClient::from(System::new("test").spawn(Conditional));
+        #[expect(deprecated)]
+        client.old().await.unwrap();
+        client.current().await.unwrap();
+        client.present().await.unwrap();
+        assert_eq!(Conditional::label(&ConditionalMsg::Present), "Present");
+    }
+}

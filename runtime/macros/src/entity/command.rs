@@ -13,6 +13,7 @@ use super::{
 };
 use crate::{
     errors::Errors,
+    expand::selected,
     method::{behind_reference, is_context, is_context_of, names_last, variant},
     types::{bare, returned, without_self},
 };
@@ -217,7 +218,7 @@ fn parameters(
         };
 
         // The macro cannot evaluate `cfg`, so two conditional parameters may be alternatives.
-        let is_conditional = |all: &[Attribute]| all.iter().any(|one| one.path().is_ident("cfg"));
+        let is_conditional = |all: &[Attribute]| !selected(all, &["cfg"]).is_empty();
         let is_alternative =
             |other: &Parameter| is_conditional(&input.attrs) && is_conditional(&other.attributes);
         for other in parameters.iter().filter(|other| !is_alternative(other)) {

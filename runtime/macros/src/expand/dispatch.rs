@@ -3,7 +3,7 @@
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
 
-use super::this;
+use super::{attributes::conditions_of_item, this};
 use crate::{
     input::{Input, Names},
     method::{self, Answer, Method},
@@ -118,14 +118,11 @@ fn arm(method: &Method, names: &Names, cx: &Ident) -> TokenStream {
 fn label_unless_hooked(input: &Input) -> Option<TokenStream> {
     let mut unless_hooked = TokenStream::new();
     for hook in input.hooks.iter().filter(|hook| hook.sig.ident == "label") {
-        let cfgs = hook.attrs.iter().filter(|a| a.path().is_ident("cfg"));
-        let lists = cfgs.filter_map(|cfg| cfg.meta.require_list().ok());
-        let conditions: Vec<_> = lists.map(|list| &list.tokens).collect();
+        let conditions = conditions_of_item(&hook.attrs);
         if conditions.is_empty() {
             return None;
         }
-        // Each condition has its own `all`, because it can end with a comma.
-        unless_hooked.extend(quote!(#[cfg(not(all(#(all(#conditions)),*)))]));
+        unless_hooked.extend(quote!(#[cfg(not(all(#(#conditions),*)))]));
     }
 
     let label = label(input);
