@@ -25,7 +25,8 @@ pub enum Algorithm {
         overloaded_after: Option<Duration>,
     },
     /// Scales the limit by the ratio of the unloaded latency to the current latency. Timeouts that
-    /// outlast a window reduce that ratio by their share of the finished calls.
+    /// outlast a window reduce that ratio by their share of the finished calls. Latency alone does
+    /// not lower a limit that refuses no calls and is less than half used.
     Gradient {
         /// The acceptable multiple of the unloaded latency, from 1 to 10.
         tolerance: f64,
@@ -239,8 +240,11 @@ fn measuring(limit: f64, lowest: f64, baseline: Baseline) -> (f64, Baseline) {
 
 fn gradient(limit: f64, tolerance: f64, sample: Sample, unqueued_s: Option<f64>) -> f64 {
     let now_s = sample.latency_mean_s();
+    // A mostly unused limit has not caused the latency, so a lower one would only refuse the next
+    // burst. A class with a small share can be refused without using half of the limit.
+    let is_in_use = sample.has_refused || sample.uses_half_of(limit);
     let ratio = match unqueued_s {
-        Some(unqueued_s) if now_s > 0.0 => tolerance * unqueued_s / now_s,
+        Some(unqueued_s) if is_in_use && now_s > 0.0 => tolerance * unqueued_s / now_s,
         _ => 1.0,
     };
     // A timeout outlasts its window, so the latency does not show it. Only the share counts: a few

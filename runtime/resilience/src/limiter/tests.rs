@@ -105,7 +105,21 @@ fn gradient_replaces_its_baseline_when_it_refuses_slow_calls() {
     assert_eq!(one_call(&limiter, 10, &mut now), 10);
     // 50 ms is five times the new baseline, but below the old one. The limit moves a fifth of the
     // way toward 10 / 2 + sqrt(10).
-    assert_eq!(one_call(&limiter, 50, &mut now), 9);
+    let mut half: Vec<_> = (0..5).map(|_| limiter.try_acquire(now).unwrap()).collect();
+    half.remove(0).success(now + ms(50));
+    assert_eq!(limiter.limit(), 9);
+}
+
+#[test]
+fn latency_does_not_lower_a_limit_that_is_not_used() {
+    let limiter = LimiterConfig::default().build().unwrap();
+    let mut now = Instant::now();
+    for latency_ms in [5, 15] {
+        for _ in 0..2000 {
+            one_call(&limiter, latency_ms, &mut now);
+        }
+        assert_eq!(limiter.limit(), 20, "at {latency_ms} ms");
+    }
 }
 
 #[test]
