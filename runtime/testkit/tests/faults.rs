@@ -267,6 +267,7 @@ async fn stopped_actor_does_not_handle_a_duplicate() {
     once.tell(1).await.expect("it is there");
     settle().await;
     assert_eq!([probe.take(), probe.take()], [Some(1), None]);
+    assert_eq!(plan.count(|fault| *fault == Fault::Duplicated), 0);
 }
 
 #[tokio::test(start_paused = true)]

@@ -93,11 +93,11 @@ impl<A: Actor> Actor for Faulty<A> {
         }
 
         if let Some(copy) = faults.duplicate {
-            record(Fault::Duplicated);
             self.deliver(copy, cx).await?;
 
             // An incarnation that stops after the current message would not handle a real duplicate.
             if !cx.is_stopping() {
+                record(Fault::Duplicated);
                 self.deliver(message, cx).await?;
             }
         } else {

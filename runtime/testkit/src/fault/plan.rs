@@ -208,7 +208,7 @@ impl<M: Send + 'static> FaultPlan<M> {
     }
 
     /// Makes the actor handle the selected messages twice in a row. If the actor fails or is
-    /// stopping after the first time, it handles the message only once.
+    /// stopping after the first time, it handles the message only once, and no fault is recorded.
     pub fn duplicate(self, when: When<M>) -> Self
     where
         M: Clone,
