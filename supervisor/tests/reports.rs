@@ -87,3 +87,16 @@ async fn plan_finds_the_children_of_a_dynamic_supervisor() {
     let report = plan.run(&tree).await;
     assert!(report.is_clean(), "{report}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn report_names_the_message_that_failed_during_the_shutdown() {
+    let sub = Supervisor::one_for_one("sub").child(job().drain(true));
+    let tree = start(Supervisor::one_for_one("app").child(sub)).await;
+    let job = actor(&tree, "sub/job");
+    job.tell(Order::Busy(SECOND)).await.unwrap();
+    job.tell(Order::Fail).await.unwrap();
+
+    let text = tree.shutdown().await.to_string();
+    assert!(text.contains("/app/sub/job exited abnormally"), "{text}");
+    assert!(text.contains("; it was handling order"), "{text}");
+}

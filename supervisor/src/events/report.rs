@@ -33,13 +33,14 @@ impl fmt::Display for TreeEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ", self.path)?;
 
+        let label = self.suspect.as_ref().map(|suspect| suspect.label);
         match &self.report {
             Report::Started { generation, .. } => write!(f, "started, incarnation {generation}"),
             Report::Ignored { .. } => f.write_str("declined to start"),
             Report::StartFailed { reason, .. } => write!(f, "failed to start: {reason}"),
             Report::Exited { reason, .. } => {
                 f.write_str("exited: ")?;
-                write_reason(f, reason, self.suspect.as_ref())
+                write_reason(f, reason, label)
             }
 
             Report::Restarting { after, .. } if after.is_zero() => f.write_str("restarts"),
@@ -58,7 +59,7 @@ impl fmt::Display for TreeEvent {
             Report::Stopped { .. } => f.write_str("stopped"),
             Report::StoppedBadly { reason, .. } => {
                 f.write_str("was stopped, but exited abnormally: ")?;
-                write_reason(f, reason, self.suspect.as_ref())
+                write_reason(f, reason, label)
             }
 
             Report::Stalled {
@@ -90,7 +91,7 @@ impl fmt::Display for TreeEvent {
 fn write_reason(
     f: &mut fmt::Formatter<'_>,
     reason: &ExitReason,
-    suspect: Option<&Suspect>,
+    label: Option<&str>,
 ) -> fmt::Result {
     write!(f, "{reason}")?;
     if let ExitReason::Failed(failure) = reason
@@ -98,8 +99,8 @@ fn write_reason(
     {
         write!(f, " (at {location})")?;
     }
-    if let Some(suspect) = suspect {
-        write!(f, "; it was handling {}", suspect.label)?;
+    if let Some(label) = label {
+        write!(f, "; it was handling {label}")?;
     }
     Ok(())
 }
@@ -143,7 +144,7 @@ pub struct ShutdownReport {
     /// The children that did not stop in time, in the order in which their deadlines expired.
     pub stalled: Vec<Stall>,
     /// The children that exited with an unexpected reason during the shutdown, with that reason.
-    /// The message that a child was handling is in its [`TreeEvent`] and in the log.
+    /// The report's text also names the message that a child was handling.
     pub ended_badly: Vec<(Arc<str>, ExitReason)>,
     /// The children that made a supervisor give up, each with the exceeded limit. They explain an
     /// exit of the tree that was not requested. A child in a subtree precedes that subtree.
@@ -157,6 +158,17 @@ pub struct ShutdownReport {
     pub unfinished: Vec<Arc<str>>,
     /// Whether the supervisor itself gave up. With `Escalation::Shutdown`, `reason` is orderly.
     pub(crate) has_given_up: bool,
+    /// The messages of the children in `ended_badly` that exited inside a handler, in that order.
+    pub(crate) handling: Vec<Handling>,
+}
+
+/// The message that a child in [`ShutdownReport::ended_badly`] was handling.
+#[derive(Clone, Debug)]
+pub(crate) struct Handling {
+    /// The position of the exit in that list, where one child can have several.
+    pub(crate) position: usize,
+    pub(crate) path: Arc<str>,
+    pub(crate) label: &'static str,
 }
 
 impl ShutdownReport {
@@ -171,6 +183,7 @@ impl ShutdownReport {
             dropped: Vec::new(),
             unfinished: Vec::new(),
             has_given_up: false,
+            handling: Vec::new(),
         }
     }
 
@@ -185,6 +198,7 @@ impl ShutdownReport {
             dropped: to_vec_in_slices(&self.dropped).await,
             unfinished: to_vec_in_slices(&self.unfinished).await,
             has_given_up: self.has_given_up,
+            handling: to_vec_in_slices(&self.handling).await,
         }
     }
 
@@ -198,6 +212,16 @@ impl ShutdownReport {
     /// Returns whether the supervisor has given up, crashed or was killed.
     pub(crate) fn is_failure(&self) -> bool {
         !self.reason.is_orderly() || self.has_given_up
+    }
+
+    /// Returns the label of the message for an entry of `ended_badly`. It compares the path too,
+    /// because the program may have changed that list.
+    fn label_of(&self, position: usize, path: &str) -> Option<&'static str> {
+        let found = self
+            .handling
+            .binary_search_by_key(&position, |handling| handling.position);
+        let handling = &self.handling[found.ok()?];
+        (*handling.path == *path).then_some(handling.label)
     }
 }
 
@@ -234,13 +258,14 @@ impl fmt::Display for ShutdownReport {
         }
         namesakes.summarize(f, "did not stop in time")?;
 
-        for (path, reason) in self
+        for (position, (path, reason)) in self
             .ended_badly
             .iter()
-            .filter(|(path, _)| namesakes.admit(path))
+            .enumerate()
+            .filter(|(_, (path, _))| namesakes.admit(path))
         {
             write!(f, "\n{path} exited abnormally: ")?;
-            write_reason(f, reason, None)?;
+            write_reason(f, reason, self.label_of(position, path))?;
         }
         namesakes.summarize(f, "exited abnormally")?;
 

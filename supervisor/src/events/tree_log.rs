@@ -14,7 +14,7 @@ use treewarden_runtime::{ExitReason, Panic, Suspect, System};
 
 use super::occurrence;
 use super::repeats::Repeats;
-use super::report::{ShutdownReport, Stall, TreeEvent, escalation};
+use super::report::{Handling, ShutdownReport, Stall, TreeEvent, escalation};
 use crate::machine::{Exceeded, Report};
 use crate::spec::tuning::Tune;
 
@@ -49,6 +49,7 @@ struct ShutdownRecord {
     /// table would hold up the supervisor whenever it grows.
     overdue: BTreeMap<Arc<str>, usize>,
     ended_badly: Vec<(Arc<str>, ExitReason)>,
+    handling: Vec<Handling>,
     gave_up: Vec<(Arc<str>, Exceeded)>,
     dropped: Vec<Arc<str>>,
     unfinished: Vec<Arc<str>>,
@@ -66,14 +67,26 @@ impl ShutdownRecord {
             Report::Hung { .. } => self.begin_stall(&event.path, Duration::ZERO),
             Report::StoppedBadly { reason, .. } => {
                 let had_stalled = self.end_stall(&event.path, reason, event.suspect.as_ref());
-                let ended_badly = (!had_stalled).then(|| (event.path.clone(), reason.clone()));
-                self.ended_badly.extend(ended_badly);
+                if !had_stalled {
+                    self.note_bad_exit(event, reason);
+                }
             }
             Report::LimitExceeded { exceeded, .. } => {
                 self.gave_up.push((event.path.clone(), *exceeded));
             }
             _ => {}
         }
+    }
+
+    fn note_bad_exit(&mut self, event: &TreeEvent, reason: &ExitReason) {
+        if let Some(suspect) = &event.suspect {
+            self.handling.push(Handling {
+                position: self.ended_badly.len(),
+                path: event.path.clone(),
+                label: suspect.label,
+            });
+        }
+        self.ended_badly.push((event.path.clone(), reason.clone()));
     }
 
     fn begin_stall(&mut self, path: &Arc<str>, waited: Duration) {
@@ -198,6 +211,7 @@ impl TreeLog {
             if let Some(cause) = cause {
                 record.stalled.clone_from(&cause.stalled);
                 record.ended_badly.clone_from(&cause.ended_badly);
+                record.handling.clone_from(&cause.handling);
                 record.gave_up.clone_from(&cause.gave_up);
                 record.dropped.clone_from(&cause.dropped);
                 record.unfinished.clone_from(&cause.unfinished);
@@ -237,6 +251,7 @@ impl TreeLog {
             dropped: record.dropped,
             unfinished: record.unfinished,
             has_given_up: record.has_given_up,
+            handling: record.handling,
         })
     }
 
