@@ -27,7 +27,14 @@ use crate::tree::Tree;
 
 task_local! {
     /// The trees that the program's `start` future has launched so far.
-    static BEGUN: Arc<Mutex<Vec<Tree>>>;
+    static BEGUN: Arc<Mutex<Vec<Begun>>>;
+}
+
+/// A tree that the `start` future has launched.
+struct Begun {
+    tree: Tree,
+    /// Whether the `start` future has seen or caused the tree's exit.
+    is_exit_known: bool,
 }
 
 /// Records a tree that is being launched, if the caller is the program's `start` future.
@@ -39,7 +46,23 @@ pub(crate) fn begins(tree: &Tree) {
         nodes.add_from(tree.system());
     }
 
-    let _ = BEGUN.try_with(|begun| begun.locked().push(tree.clone()));
+    let _ = BEGUN.try_with(|begun| {
+        begun.locked().push(Begun {
+            tree: tree.clone(),
+            is_exit_known: false,
+        });
+    });
+}
+
+/// Records that the caller knows of a tree's exit, if the caller is the program's `start` future.
+pub(crate) fn knows_exit(tree: &Tree) {
+    let _ = BEGUN.try_with(|begun| {
+        let mut begun = begun.locked();
+        let mut newest_first = begun.iter_mut().rev();
+        if let Some(known) = newest_first.find(|one| Arc::ptr_eq(&one.tree.cell, &tree.cell)) {
+            known.is_exit_known = true;
+        }
+    });
 }
 
 /// Runs a supervision tree as the whole program, and returns the exit code. `start` starts the tree
@@ -63,14 +86,16 @@ pub(crate) fn begins(tree: &Tree) {
 ///
 /// - **If `start` fails**, the trees that it started are stopped. The exit code is 2 if a setting
 ///   or specification is invalid, or if the failure is [permanent](Failure::permanent). Otherwise
-///   it is 1, and another start may succeed.
+///   it is 1, and another start may succeed. The same applies if `start` returns a
+///   [launched](crate::Supervisor::launch) tree, and a child of that tree fails to start.
 /// - **On `SIGTERM` or Ctrl-C**, a start in progress is cancelled, and all trees that `start` has
 ///   started are stopped in reverse order. The exit code is 0.
 /// - **On a second signal**, everything is killed. The exit code is 1.
 /// - **If the tree exits on its own**, the exit code is 1 if it gave up, crashed or was killed,
 ///   and 0 otherwise.
-/// - **If another tree of `start` fails** after `start` has returned, the program keeps running,
-///   and its exit code is 1 in the end.
+/// - **If another tree of `start` fails**, the program keeps running, and its exit code is 1 in the
+///   end. An exit does not count if `start` itself has waited for it or killed the tree, so `start`
+///   can retry a tree that failed to start.
 ///
 /// A cluster node leaves its cluster after the trees have stopped, and keeps running until then even
 /// if the program drops it. That applies to each node that `start` starts, and to those that the
@@ -78,7 +103,7 @@ pub(crate) fn begins(tree: &Tree) {
 /// trees are stopped and the exit code is 1, so that the program can be started again.
 ///
 /// The reason for the exit is written to standard error. A `start` that returns `Ok(None)` has
-/// nothing to run: the exit code is 0.
+/// nothing to run: the exit code is 0, unless one of its trees has failed.
 ///
 /// Signals are handled as described for [`terminated`](crate::terminated).
 ///
@@ -172,7 +197,7 @@ where
 {
     // While `start` runs, `begun` collects the trees that it starts, and `nodes` holds the roots
     // that it attaches to a system. `stop` shuts both down.
-    let begun = Arc::default();
+    let begun: Arc<Mutex<Vec<Begun>>> = Arc::default();
     let nodes = HeldRoots::default();
     let start = nodes.during(start);
 
@@ -187,19 +212,24 @@ where
     };
 
     // A start that failed or was interrupted may have started trees too, so every case stops them.
-    let mut trees = std::mem::take(&mut *begun.locked());
-    // The program has had the chance to handle the exit of any tree that has already ended.
-    trees.retain(|tree| !tree.cell.has_ended());
+    // A tree that has ended counts toward the outcome, unless `start` has handled that exit.
+    let mut begun = std::mem::take(&mut *begun.locked());
+    begun.retain(|begun| !(begun.is_exit_known && begun.tree.cell.has_ended()));
+    let mut trees: Vec<Tree> = begun.into_iter().map(|begun| begun.tree).collect();
     let failure = match started {
         Ok(Some(tree)) => {
             let failure = tokio::select! {
-                _ = tree.wait() => None,
+                end = tree.cell.ended() => match end.start_error {
+                    Some(error @ StartError::Child { .. }) => Some(error.into()),
+                    // A shutdown that interrupts the start is not a failure.
+                    _ => None,
+                },
                 // An error is impossible here, because it would have failed the start.
                 _ = &mut first_signal => None,
                 failure = nodes.failed() => Some(failure),
             };
 
-            // The tree is missing if it had ended, or if another task has started it.
+            // The tree is missing if `start` has seen its exit, or if another task has started it.
             let is_known = trees
                 .iter()
                 .any(|begun| Arc::ptr_eq(&begun.cell, &tree.cell));
@@ -411,6 +441,49 @@ mod tests {
             let warmup = Supervisor::one_for_one("warmup").child(ends);
             warmup.start(&system).await?.wait().await;
             Ok(Supervisor::one_for_one("app").start(&system).await?)
+        };
+        let end = until_the_end(start, one_signal()).await;
+        assert_eq!(end.code(), 0, "{end}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn tree_that_gave_up_unnoticed_during_the_start_is_a_failure() {
+        let start = async {
+            let system = System::new("test");
+            let ends = Child::future("ends", || sleep(Duration::from_millis(10)));
+            let side = Supervisor::one_for_one("side").child(ends);
+            side.start(&system).await?;
+            sleep(Duration::from_secs(5)).await;
+            Ok(Supervisor::one_for_one("app").start(&system).await?)
+        };
+        let end = until_the_end(start, one_signal()).await;
+        assert_eq!(end.code(), 1, "{end}");
+        assert!(end.to_string().contains("/side ended"), "{end}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn exit_code_of_a_failed_start_is_the_same_after_launch() {
+        for (failure, code) in [(Failure::msg("later"), 1), (Failure::permanent("never"), 2)] {
+            let app = Supervisor::one_for_one("app").child(fails(failure));
+            let start = async { Ok(app.launch(&System::new("test"))?) };
+            let end = until_the_end(start, one_signal()).await;
+            assert_eq!(end.code(), code, "{end}");
+            assert!(end.to_string().contains("/app/fails failed to"), "{end}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn shutdown_during_the_start_of_a_launched_tree_is_no_failure() {
+        let start = async {
+            let never_ready = Child::task("never_ready", |cx| async move {
+                cx.cancelled().await;
+                Ok::<(), Failure>(())
+            });
+            let app = Supervisor::one_for_one("app").child(never_ready);
+            let tree = app.launch(&System::new("test"))?;
+            sleep(Duration::from_secs(1)).await;
+            tree.shutdown().await;
+            Ok(tree)
         };
         let end = until_the_end(start, one_signal()).await;
         assert_eq!(end.code(), 0, "{end}");

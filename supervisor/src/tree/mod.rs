@@ -429,7 +429,9 @@ impl Tree {
     /// # }
     /// ```
     pub async fn shutdown(&self) -> ShutdownReport {
-        self.cell.shut_down().await
+        let report = self.cell.shut_down().await;
+        self.note_known_exit();
+        report
     }
 
     /// Runs until `signal` resolves, and then shuts the tree down. End `main` with it, so that the
@@ -461,8 +463,9 @@ impl Tree {
         };
         let report = match end {
             Some(end) => end.into_report().await,
-            None => self.shutdown().await,
+            None => self.cell.shut_down().await,
         };
+        self.note_known_exit();
 
         if !report.is_failure() {
             return Ok(report);
@@ -475,12 +478,22 @@ impl Tree {
 
     /// Kills all children together, without running their cleanup.
     pub fn kill(&self) {
+        self.note_known_exit();
         self.cell.order_kill();
     }
 
     /// Resolves with the exit reason when the tree has ended for any reason. Cancel safe.
     pub async fn wait(&self) -> ExitReason {
-        self.cell.ended().await.reason
+        let end = self.cell.ended().await;
+        self.note_known_exit();
+        end.reason
+    }
+
+    /// Records for `run` that the caller has seen or caused the exit of this tree.
+    #[cfg_attr(not(feature = "signal"), allow(clippy::unused_self))]
+    fn note_known_exit(&self) {
+        #[cfg(feature = "signal")]
+        crate::run::knows_exit(self);
     }
 }
 

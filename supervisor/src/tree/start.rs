@@ -111,11 +111,15 @@ pub(crate) fn build(
 }
 
 async fn start(supervisor: Supervisor, system: &System) -> Result<Tree, StartError> {
-    let Tree { cell } = launch(supervisor, system)?;
-    let mut unfinished = StopOnDrop(Some(cell.clone()));
-    let started = cell.started().await;
+    let tree = launch(supervisor, system)?;
+    let mut unfinished = StopOnDrop(Some(tree.cell.clone()));
+    let started = tree.cell.started().await;
     unfinished.0 = None;
-    started.map(|()| Tree { cell })
+
+    if started.is_err() {
+        tree.note_known_exit();
+    }
+    started.map(|()| tree)
 }
 
 /// Shuts the tree down if the `start` future is dropped before it resolves.
