@@ -9,7 +9,7 @@ use super::place::{ConfigError, Origin};
 use super::{declared, rules::as_variable};
 
 /// The separator between the names in a variable.
-const SEPARATOR: &str = "__";
+pub(super) const SEPARATOR: &str = "__";
 
 /// The names that lead to a field.
 pub(super) type Names = Vec<String>;
@@ -18,8 +18,9 @@ pub(super) type Places = BTreeMap<Names, Origin>;
 
 pub(super) struct Document {
     pub(super) root: Field,
-    /// The variables that configure the tree: the path of a child, and one of its fields.
-    pub(super) tree_variables: Vec<(Names, Field)>,
+    /// The variables that configure the tree: the path of a child as the variable spells it, and one
+    /// of its fields.
+    pub(super) tree_variables: Vec<(String, Field)>,
     /// The origin of errors that belong to no field.
     whole: Option<Origin>,
 }
@@ -61,11 +62,11 @@ impl Document {
             if let [tree, path @ ..] = &*names
                 && tree == "tree"
             {
-                let (name, path) = path
-                    .split_last()
-                    .map_or(("", path), |(name, path)| (name, path));
+                // An ID can end with underscores, so the field starts after the last separator.
+                let setting = path.join(SEPARATOR);
+                let (path, name) = setting.rsplit_once(SEPARATOR).unwrap_or(("", &setting));
                 let field = Field::untyped(name, Place::Variable(variable.into()), &text);
-                self.tree_variables.push((path.to_vec(), field));
+                self.tree_variables.push((path.to_owned(), field));
             } else {
                 let names = self.spelled_as_fields::<T>(names);
                 let set = self.root.set_variable(&names, &variable, &text);

@@ -66,8 +66,9 @@
 //!
 //! A variable's name is the prefix followed by the field's path, in upper case and separated by
 //! `__`. Write `_` for other characters and `ANY` for `*`: `SHOP__BANK_TIMEOUT=5s`,
-//! `SHOP__TREE__SHOP__PAYMENTS__WORKERS=8`. A slash in an ID separates two names. An ID with two
-//! other characters in a row, such as `db::pool`, can be named only in the file.
+//! `SHOP__TREE__SHOP__PAYMENTS__WORKERS=8`. A slash in an ID is written as `__`, like any other slash
+//! in a path. The ID `db::pool` becomes `DB__POOL`. A variable applies to every path that has its
+//! spelling, such as both `a-b` and `a_b`; the file can distinguish them.
 //!
 //! A string field receives the value exactly as it was written, including quotes and spaces. For
 //! other types the value is read as TOML, so a list is written as `["a", "b"]`.

@@ -1,9 +1,11 @@
 //! Matches settings to paths in the tree. It does no I/O.
 
+use std::borrow::Cow;
+
 use treewarden_base::config::{Field, Place, Section, Value};
 
 use super::{
-    document::Document,
+    document::{Document, SEPARATOR},
     fields::{self, Setting},
     place::{ConfigError, Origin},
 };
@@ -30,20 +32,22 @@ impl Rule {
             .iter()
             .filter(|rule| rule.field == field && rule.path.fits(path));
         // `max_by_key` returns the last of several maximums.
-        fitting.max_by_key(|rule| rule.path.names())
+        fitting.max_by_key(|rule| rule.path.literal_names(path))
     }
 }
 
 /// The path of a child, which may contain wildcards.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Pattern {
-    parts: Vec<Part>,
-    /// The path as written in the file, or `None` if it is part of a variable's name.
-    written: Option<String>,
+pub(super) enum Pattern {
+    /// A path as written in the file, and its parts.
+    Written { text: String, parts: Vec<Part> },
+    /// A path in the name of a variable. Two underscores can separate two names or belong to one,
+    /// such as `db::pool`, so the parts depend on the path with which it is compared.
+    Variable(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Part {
+pub(super) enum Part {
     Any,
     Name(String),
     /// A name in upper case, with `_` for each character that is not a letter or digit.
@@ -52,11 +56,7 @@ enum Part {
 
 impl Part {
     fn fits(&self, name: &str) -> bool {
-        // The name of a dynamic child ends with `#` and a number.
-        let without_number = match name.rsplit_once('#') {
-            Some((name, number)) if number.bytes().all(|byte| byte.is_ascii_digit()) => name,
-            _ => name,
-        };
+        let without_number = without_number(name);
         match self {
             Self::Any => true,
             Self::Name(wanted) => wanted == name || wanted == without_number,
@@ -65,6 +65,44 @@ impl Part {
             }
         }
     }
+}
+
+/// Removes the `#` and the number with which the name of a dynamic child ends.
+fn without_number(name: &str) -> &str {
+    match name.rsplit_once('#') {
+        Some((name, number)) if number.bytes().all(|byte| byte.is_ascii_digit()) => name,
+        _ => name,
+    }
+}
+
+/// Splits the path in a variable into its parts. A separator does not end a part if it belongs to
+/// the name that `path` has at that depth.
+fn split_variable(variable: &str, path: &str) -> Vec<Part> {
+    let mut parts = Vec::new();
+    let mut names = path.split('/').skip(1);
+    let mut unread = Some(variable).filter(|variable| !variable.is_empty());
+    while let Some(text) = unread {
+        let is_next = |spelling: &String| {
+            let after = text.strip_prefix(spelling.as_str());
+            after.is_some_and(|after| after.is_empty() || after.starts_with(SEPARATOR))
+        };
+        let spelled = names.next().and_then(|name| {
+            let spellings = [name, without_number(name)].map(as_variable);
+            spellings.into_iter().find(is_next)
+        });
+        let end = match spelled {
+            Some(spelling) => spelling.len(),
+            None => text.find(SEPARATOR).unwrap_or(text.len()),
+        };
+
+        let (part, after) = text.split_at(end);
+        parts.push(match part {
+            "ANY" => Part::Any,
+            name => Part::Variable(name.to_owned()),
+        });
+        unread = after.strip_prefix(SEPARATOR);
+    }
+    parts
 }
 
 /// Converts a name to its form in an environment variable.
@@ -86,25 +124,22 @@ impl Pattern {
             "*" => Part::Any,
             name => Part::Name(name.to_owned()),
         });
-        Some(Self {
+        Some(Self::Written {
+            text: path.to_owned(),
             parts: parts.collect(),
-            written: Some(path.to_owned()),
         })
     }
 
-    fn of_variable(names: &[String]) -> Self {
-        let parts = names.iter().map(|name| match &**name {
-            "any" => Part::Any,
-            name => Part::Variable(as_variable(name)),
-        });
-        Self {
-            parts: parts.collect(),
-            written: None,
+    /// Returns the parts of the pattern, for a comparison with `path`.
+    fn parts(&self, path: &str) -> Cow<'_, [Part]> {
+        match self {
+            Self::Written { parts, .. } => parts.into(),
+            Self::Variable(variable) => split_variable(variable, path).into(),
         }
     }
 
     pub(super) fn fits(&self, path: &str) -> bool {
-        self.names_fit(path, self.parts.len())
+        all_fit(&self.parts(path), path)
     }
 
     /// Returns whether `text` spells this pattern. The name in a variable has several spellings.
@@ -115,32 +150,28 @@ impl Pattern {
             Part::Name(wanted) => wanted == name,
             Part::Variable(wanted) => *name != "*" && *wanted == as_variable(name),
         };
-        names.len() == self.parts.len() && self.parts.iter().zip(&names).all(is_spelled)
+        let parts = self.parts(text);
+        names.len() == parts.len() && parts.iter().zip(&names).all(is_spelled)
     }
 
     /// Returns whether the pattern matches descendants of the supervisor at this path.
     pub(super) fn is_below(&self, path: &str) -> bool {
         let depth = path.matches('/').count();
-        depth < self.parts.len() && self.names_fit(path, depth)
+        let parts = self.parts(path);
+        depth < parts.len() && all_fit(&parts[..depth], path)
     }
 
-    fn names_fit(&self, path: &str, depth: usize) -> bool {
-        let names: Vec<_> = path.split('/').skip(1).collect();
-        let parts = &self.parts[..depth];
-        names.len() == depth && parts.iter().zip(&names).all(|(part, name)| part.fits(name))
-    }
-
-    /// Returns the number of literal names.
-    fn names(&self) -> usize {
-        let names = self.parts.iter().filter(|part| **part != Part::Any);
-        names.count()
+    /// Returns the number of names in `path` that the pattern matches literally.
+    fn literal_names(&self, path: &str) -> usize {
+        let parts = self.parts(path);
+        parts.iter().filter(|part| **part != Part::Any).count()
     }
 
     /// Returns the section name for error messages.
     fn section(&self) -> String {
-        match &self.written {
-            Some(written) => format!("tree.{written:?}"),
-            None => String::new(),
+        match self {
+            Self::Written { text, .. } => format!("tree.{text:?}"),
+            Self::Variable(_) => String::new(),
         }
     }
 
@@ -153,17 +184,21 @@ impl Pattern {
     /// are spelled as in `path`, as far as it goes.
     pub(super) fn text_below(&self, path: &str) -> String {
         let mut spellings = path.split('/').skip(1);
-        let names = self
-            .parts
-            .iter()
-            .map(|part| match (part, spellings.next()) {
-                (Part::Any, _) => "/*".to_owned(),
-                (Part::Name(name), _) => format!("/{name}"),
-                (Part::Variable(_), Some(name)) => format!("/{name}"),
-                (Part::Variable(name), None) => format!("/{}", name.to_lowercase()),
-            });
+        let parts = self.parts(path);
+        let names = parts.iter().map(|part| match (part, spellings.next()) {
+            (Part::Any, _) => "/*".to_owned(),
+            (Part::Name(name), _) => format!("/{name}"),
+            (Part::Variable(_), Some(name)) => format!("/{name}"),
+            (Part::Variable(name), None) => format!("/{}", name.to_lowercase()),
+        });
         names.collect()
     }
+}
+
+/// Returns whether `path` has a matching name for each part, and no other name.
+fn all_fit(parts: &[Part], path: &str) -> bool {
+    let names: Vec<_> = path.split('/').skip(1).collect();
+    names.len() == parts.len() && parts.iter().zip(&names).all(|(part, name)| part.fits(name))
 }
 
 /// Removes the settings of the tree from a document, and returns them.
@@ -207,7 +242,7 @@ pub(super) fn take(document: &mut Document) -> Result<Vec<Rule>, ConfigError> {
         let section = Section::new(&Field::table("", Place::Whole, vec![field.clone()]));
         read(
             document,
-            &Pattern::of_variable(path),
+            &Pattern::Variable(as_variable(path)),
             section.lenient(),
             &mut rules,
         )?;
@@ -222,9 +257,11 @@ fn read(
     mut section: Section,
     rules: &mut Vec<Rule>,
 ) -> Result<(), ConfigError> {
-    let settings = fields::read(&mut section).map_err(|error| match path.written {
-        Some(_) => document.error(&error, &format!("{}.{}", path.section(), error.name)),
-        None => document.error(&error, ""),
+    let settings = fields::read(&mut section).map_err(|error| match path {
+        Pattern::Written { .. } => {
+            document.error(&error, &format!("{}.{}", path.section(), error.name))
+        }
+        Pattern::Variable(_) => document.error(&error, ""),
     })?;
     rules.extend(settings.into_iter().map(|(field, setting, place)| Rule {
         path: path.clone(),

@@ -680,3 +680,37 @@ async fn show_includes_the_rules_for_future_workers() {
     let shown = read(toml, &[]).unwrap().show(&shop()).unwrap();
     assert!(shown.contains("/payments/*\"]\nmailbox = 5"), "{shown}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn variable_reaches_ids_with_any_characters() {
+    for (parent, id, names) in [
+        ("db::pool", "a", "DB__POOL__A"),
+        ("sub", "db::pool", "ANY__DB__POOL"),
+        ("sub", "a - b", "SUB__A___B"),
+        ("List<u8>", "Map<u8>", "LIST_U8___MAP_U8_"),
+        ("sub", "::a", "SUB____A"),
+        ("sub", "v1/x", "SUB__V1__X"),
+    ] {
+        let variable = format!("SHOP__TREE__SHOP__{names}__SHUTDOWN");
+        let config = read("", &[(&variable, "7s")]).expect("it is right");
+        let child = Child::future(id, std::future::pending::<()>);
+        let subtree = Supervisor::one_for_one(parent).child(child);
+        let tree = Supervisor::one_for_one("shop").child(subtree);
+        let shown = config.show(&tree).expect("the child exists");
+        let (_, section) = shown.split_once(&format!("/{parent}/{id}\"]")).unwrap();
+        assert!(section.contains(&variable), "{shown}");
+        assert_eq!(shown.matches(&variable).count(), 1, "{shown}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn id_with_two_underscores_in_a_variable_counts_as_one_name() {
+    let toml = "[tree.\"/shop/db::pool\"]\nshutdown = \"3s\"";
+    let config = read(toml, &[("SHOP__TREE__ANY__DB__POOL__SHUTDOWN", "7s")]).unwrap();
+    let tree = shop().child(Child::future("db::pool", std::future::pending::<()>));
+    let shown = config.show(&tree).expect("the child exists");
+    assert!(
+        shown.contains("\"3s\"") && !shown.contains("\"7s\""),
+        "{shown}"
+    );
+}
