@@ -139,7 +139,8 @@ impl<T> Deref for Config<T> {
 impl<T: Serialize> Config<T> {
     /// Returns the effective configuration of the program and of `tree` as TOML, without starting
     /// anything. Each overridden value has a comment with its origin, and defaults are commented
-    /// out. The settings for the future children of dynamic supervisors come last.
+    /// out. The settings for the future children of dynamic supervisors come last. If dynamic
+    /// children share a path, the first one is shown, and comments list the values that differ.
     ///
     /// Mark secrets with `#[serde(skip_serializing)]` to keep them out of the result.
     ///

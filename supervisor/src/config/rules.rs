@@ -68,7 +68,7 @@ impl Part {
 }
 
 /// Removes the `#` and the number with which the name of a dynamic child ends.
-fn without_number(name: &str) -> &str {
+pub(super) fn without_number(name: &str) -> &str {
     match name.rsplit_once('#') {
         Some((name, number)) if number.bytes().all(|byte| byte.is_ascii_digit()) => name,
         _ => name,
@@ -159,6 +159,12 @@ impl Pattern {
         let depth = path.matches('/').count();
         let parts = self.parts(path);
         depth < parts.len() && all_fit(&parts[..depth], path)
+    }
+
+    /// Returns whether the pattern has a wildcard for the children of the supervisor at this path.
+    pub(super) fn has_wildcard_below(&self, path: &str) -> bool {
+        let depth = path.matches('/').count();
+        self.is_below(path) && self.parts(path)[depth] == Part::Any
     }
 
     /// Returns the number of names in `path` that the pattern matches literally.

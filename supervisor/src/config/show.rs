@@ -1,14 +1,15 @@
 //! Prints all settings as TOML. Overridden values show their origin, and defaults are commented
 //! out. It does no I/O.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde::Serialize;
 
 use super::{
     document::{Names, Places},
+    fields::OF_CHILD,
     place::Origin,
-    rules::Rule,
+    rules::{Rule, without_number},
     tuner::{Node, Shown},
     typed,
 };
@@ -68,17 +69,56 @@ struct Branch<'n> {
 struct Section {
     path: String,
     settings: Vec<Shown>,
+    /// Comments on the cases in which the settings do not apply as shown.
+    notes: BTreeSet<String>,
+}
+
+impl Section {
+    fn new(path: String, settings: Vec<Shown>) -> Self {
+        Self {
+            path,
+            settings,
+            notes: BTreeSet::new(),
+        }
+    }
 }
 
 /// Formats the settings of a tree, each supervisor before its children, and then the rules for
 /// future children.
 pub(super) fn tree(nodes: &[Node], rules: &[Rule]) -> String {
+    let nodes = without_numbers(nodes);
     let mut sections = Vec::new();
     if let Some(root) = nodes.first() {
-        add_branch(&root.path, &branches(nodes), &mut sections);
+        add_branch(&root.path, &branches(&nodes), &mut sections);
     }
-    add_future_children(nodes, rules, &mut sections);
+    add_future_children(&nodes, rules, &mut sections);
     sections.iter().map(section).collect()
+}
+
+/// Removes the numbers of dynamic children from the paths. A dynamic subtree is configured as a
+/// child before it has its number, and as a supervisor afterwards.
+fn without_numbers(nodes: &[Node]) -> Vec<Node> {
+    let dynamic = nodes.iter().filter(|node| node.gets_number);
+    let dynamic: HashSet<&str> = dynamic.map(|node| &*node.path).collect();
+
+    let mut renamed = nodes.to_vec();
+    for node in &mut renamed {
+        let mut prefix = String::new();
+        let mut path = String::new();
+        for name in node.path.split('/').skip(1) {
+            prefix.extend(["/", name]);
+            let is_dynamic =
+                !dynamic.contains(&*prefix) && dynamic.contains(without_number(&prefix));
+            let name = if is_dynamic {
+                without_number(name)
+            } else {
+                name
+            };
+            path.extend(["/", name]);
+        }
+        node.path = path;
+    }
+    renamed
 }
 
 /// Groups the nodes by path.
@@ -112,9 +152,11 @@ fn add_branch(path: &str, branches: &HashMap<&str, Branch<'_>>, sections: &mut V
 
     // A nested supervisor has two nodes: one as a supervisor and one as a child. Dynamic children
     // may share a path.
+    let settings: Vec<_> = own.iter().flat_map(|node| node.settings.clone()).collect();
     sections.push(Section {
+        notes: differing_values(&settings),
         path: path.to_owned(),
-        settings: own.iter().flat_map(|node| node.settings.clone()).collect(),
+        settings,
     });
 
     // Identical workers with identical settings are shown as one pattern.
@@ -126,16 +168,29 @@ fn add_branch(path: &str, branches: &HashMap<&str, Branch<'_>>, sections: &mut V
         children.len() > 1 && children.iter().all(is_same)
     };
     if let Some(first) = first.filter(are_one) {
-        sections.push(Section {
-            path: format!("{path}/*"),
-            settings: first.settings.clone(),
-        });
+        sections.push(Section::new(format!("{path}/*"), first.settings.clone()));
         return;
     }
 
     for child in children {
         add_branch(&child.path, branches, sections);
     }
+}
+
+/// Returns a note for each value that differs from the first value of its field.
+fn differing_values(settings: &[Shown]) -> BTreeSet<String> {
+    let differs = |shown: &&Shown| {
+        let first = settings.iter().find(|first| first.field == shown.field);
+        first.is_some_and(|first| first.setting != shown.setting)
+    };
+    let note = |shown: &Shown| match shown.setting {
+        Some(setting) => format!("{} = {}", shown.field, setting.text()),
+        None => format!("{}: {}", shown.field, shown.none),
+    };
+    let values = settings.iter().filter(differs).map(note);
+    values
+        .map(|value| format!("another child with this path has {value}"))
+        .collect()
 }
 
 /// Adds the rules that reach below a dynamic supervisor or a pool, whose future children have no
@@ -171,13 +226,35 @@ fn add_future_children(nodes: &[Node], rules: &[Rule], sections: &mut Vec<Sectio
             }
         }
         if !has_section {
-            let settings = vec![shown];
-            sections.push(Section { path, settings });
+            sections.push(Section::new(path, vec![shown]));
         }
+    }
+
+    for section in &mut sections[tree_end..] {
+        note_unmatched_number(section);
     }
 }
 
-fn section(Section { path, settings }: &Section) -> String {
+/// Marks the settings of a future child whose path ends with a number. A dynamic child is
+/// configured before it has one.
+fn note_unmatched_number(section: &mut Section) {
+    let unnumbered = without_number(&section.path);
+    let is_of_child = |shown: &Shown| OF_CHILD.iter().any(|field| field.name == shown.field);
+    if unnumbered != section.path && section.settings.iter().any(is_of_child) {
+        section.notes.insert(format!(
+            "this path matches only an ID that contains the number; for a dynamic child, write \
+             {unnumbered:?}"
+        ));
+    }
+}
+
+fn section(
+    Section {
+        path,
+        settings,
+        notes,
+    }: &Section,
+) -> String {
     // A section can have each field only once.
     let mut fields = BTreeSet::new();
     let settings = settings.iter().filter(|shown| fields.insert(shown.field));
@@ -185,6 +262,7 @@ fn section(Section { path, settings }: &Section) -> String {
         Some(setting) => line(shown.field, &setting.text(), shown.place.as_ref()),
         None => format!("# {}: {}\n", shown.field, shown.none),
     });
-    let lines: String = lines.collect();
+    let notes = notes.iter().map(|note| format!("# {note}\n"));
+    let lines: String = lines.chain(notes).collect();
     format!("\n[tree.{}]\n{lines}", toml::Value::String(path.to_owned()))
 }

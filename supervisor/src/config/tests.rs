@@ -714,3 +714,61 @@ async fn id_with_two_underscores_in_a_variable_counts_as_one_name() {
         "{shown}"
     );
 }
+
+#[tokio::test]
+async fn wildcard_for_future_children_may_miss_the_listed_ones() {
+    let task = Child::future("task", std::future::pending::<()>);
+    let tree = Supervisor::dynamic("app").child(task);
+    let wildcard = read("[tree.\"/app/*\"]\nmailbox = 8", &[]).unwrap();
+    let shown = wildcard
+        .show(&tree)
+        .expect("a future child may be an actor");
+    assert!(shown.contains("/app/*\"]\nmailbox = 8"), "{shown}");
+
+    let by_name = read("[tree.\"/app/task\"]\nmailbox = 8", &[]).unwrap();
+    by_name.show(&tree).expect_err("a task has no mailbox");
+}
+
+#[tokio::test]
+async fn show_lists_a_dynamic_subtree_once_and_without_its_number() {
+    let sub = |id| Supervisor::one_for_one(id).child(Child::actor("x", |_| async { Ok(Busy) }));
+    let dynamic = Supervisor::dynamic("d").child(sub("sub"));
+    let tree = Supervisor::one_for_one("app").child(dynamic);
+    let tree = tree.child(sub("shard")).child(sub("shard#1"));
+    let config = read("[tree.\"/app/d/sub/x\"]\nmailbox = 7", &[]).unwrap();
+
+    let shown = config.show(&tree).unwrap();
+    let table: toml::Table = toml::from_str(&shown).unwrap();
+    let mut paths: Vec<_> = table["tree"].as_table().unwrap().keys().collect();
+    paths.sort();
+    let expected = [
+        "/app",
+        "/app/d",
+        "/app/d/sub",
+        "/app/d/sub/x",
+        "/app/shard",
+        "/app/shard#1",
+        "/app/shard#1/x",
+        "/app/shard/x",
+    ];
+    assert_eq!(paths, expected);
+    assert!(!shown.contains("this path"), "{shown}");
+}
+
+#[tokio::test]
+async fn show_lists_the_differing_values_of_children_with_one_path() {
+    let worker =
+        |capacity| Child::actor("w", |_| async { Ok(Busy) }).mailbox(Mailbox::bounded(capacity));
+    let tree = Supervisor::dynamic("app").child(worker(5)).child(worker(9));
+    let shown = read("", &[]).unwrap().show(&tree).unwrap();
+    assert!(shown.contains("# mailbox = 5\n"), "{shown}");
+    assert!(shown.contains("this path has mailbox = 9\n"), "{shown}");
+    assert_eq!(shown.matches("another child").count(), 1, "{shown}");
+}
+
+#[tokio::test]
+async fn show_marks_a_rule_for_the_number_of_a_dynamic_child() {
+    let config = read("[tree.\"/app/s#1\"]\nshutdown = \"1s\"", &[]).unwrap();
+    let shown = config.show(&Supervisor::dynamic("app")).unwrap();
+    assert!(shown.contains("write \"/app/s\""), "{shown}");
+}

@@ -54,6 +54,8 @@ pub(super) struct Node {
     pub(super) is_resizable: bool,
     /// Whether this is one of several identical children.
     pub(super) is_equal: bool,
+    /// Whether this is a listed child of a dynamic supervisor, which appends a number to its path.
+    pub(super) gets_number: bool,
     pub(super) settings: Vec<Shown>,
 }
 
@@ -143,7 +145,7 @@ impl Tuner {
         }
     }
 
-    fn tune_child(&self, path: &str, child: &mut Child, is_equal: bool) {
+    fn tune_child(&self, path: &str, child: &mut Child, listed_in: Option<&Node>) {
         if self.is_preview && matches!(child.options.dispatcher, Dispatcher::Dispatcher(_)) {
             child.options.dispatcher = Dispatcher::Caller;
         }
@@ -155,7 +157,8 @@ impl Tuner {
             is_supervisor: child.spec.role == ChildRole::Supervisor,
             is_dynamic: false,
             is_resizable: false,
-            is_equal,
+            is_equal: listed_in.is_some_and(|parent| parent.is_resizable),
+            gets_number: listed_in.is_some_and(|parent| parent.is_dynamic),
             settings,
         };
         self.note(node, rules_used);
@@ -180,18 +183,18 @@ impl Tune for Tuner {
             is_dynamic: supervisor.flags.strategy == Strategy::Dynamic,
             is_resizable: supervisor.equal.is_some(),
             is_equal: false,
+            gets_number: false,
             settings,
         };
-        self.note(node, rules_used);
-        let is_equal = supervisor.equal.is_some();
+        self.note(node.clone(), rules_used);
         for child in &mut supervisor.children {
             let path = format!("{path}/{}", child.spec.id);
-            self.tune_child(&path, child, is_equal);
+            self.tune_child(&path, child, Some(&node));
         }
     }
 
     fn child(&self, path: &str, child: &mut Child) {
-        self.tune_child(path, child, false);
+        self.tune_child(path, child, None);
         self.tell_misfits(path, child);
     }
 
@@ -219,6 +222,12 @@ impl Tune for Tuner {
 
 /// Returns the error, if any, for a rule that no node of the tree has used.
 fn misfit(rule: &Rule, nodes: &[Node]) -> Option<ConfigError> {
+    // The listed children may lack a field that future children have.
+    let is_for_all = |node: &Node| node.is_dynamic && rule.path.has_wildcard_below(&node.path);
+    if nodes.iter().any(is_for_all) {
+        return None;
+    }
+
     let fitting: Vec<_> = nodes
         .iter()
         .filter(|node| rule.path.fits(&node.path))
