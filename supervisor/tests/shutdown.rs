@@ -647,3 +647,18 @@ async fn shutdowns_from_another_thread_do_not_erase_the_report() {
         assert_eq!(tree.shutdown().await.dropped.len(), 1);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn system_stops_an_owned_tree_last_if_its_owner_has_not() {
+    let log = Log::default();
+    let system = system();
+    let tree = |id| Supervisor::one_for_one(id).child(puppet(id, &log));
+    tree("a").start(&system).await.expect("the tree starts");
+    tree("b").launch_owned(&system).expect("the tree is valid");
+    settle().await;
+    assert_eq!(log.take(), "+a +b");
+
+    system.shutdown().await;
+    assert_eq!(log.take(), "-a -b");
+    assert!(system.snapshot().roots.is_empty());
+}

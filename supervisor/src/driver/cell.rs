@@ -111,6 +111,8 @@ pub(crate) struct SupervisorCell {
     last_number: AtomicU64,
     /// The registration with the system. It is set only while a root is running.
     attachment: Mutex<Option<RootAttachment>>,
+    /// Whether this is a root that a child of another tree runs and stops.
+    is_owned_by_child: AtomicBool,
     /// The number of handler budget overruns among the children. It is atomic because the watchdog
     /// increments it without locking the core.
     pub(crate) overruns: AtomicU64,
@@ -138,6 +140,14 @@ pub(crate) struct SupervisorCell {
     /// Queues the servers that wait for a free slot, so that none of them starves.
     #[cfg(feature = "server")]
     pub(crate) vacancy_turn: tokio::sync::Mutex<()>,
+}
+
+/// The party that stops a root in a shutdown of the system.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RootOwner {
+    System,
+    /// A child of another tree, as part of its own stop.
+    Child,
 }
 
 impl SupervisorCell {
@@ -194,6 +204,7 @@ impl SupervisorCell {
             incarnation: AtomicU64::new(0),
             last_number: AtomicU64::new(0),
             attachment: Mutex::new(None),
+            is_owned_by_child: AtomicBool::new(false),
             overruns: AtomicU64::new(0),
             grace: Mutex::default(),
             parent_has_failure: AtomicBool::new(false),
@@ -267,13 +278,18 @@ impl SupervisorCell {
     }
 
     /// Starts this supervisor as a root.
-    pub(crate) fn start_as_root(self: &Arc<Self>) {
+    pub(crate) fn start_as_root(self: &Arc<Self>, owner: RootOwner) {
+        // This comes first, because a shutdown of the system can find the root once it is attached.
+        let is_owned_by_child = owner == RootOwner::Child;
+        self.is_owned_by_child
+            .store(is_owned_by_child, Ordering::Relaxed);
+
         let weak: Weak<dyn Root> = self.myself.clone();
         *self.attachment.locked() = Some(self.system.attach_root(weak));
         self.system
             .emit_event(|| occurrence::tree_starting(&self.path));
         crate::driver::shell::spawn(self.clone(), 0);
-        if self.system.is_closed() {
+        if self.system.is_closed() && !is_owned_by_child {
             self.order_shutdown();
         }
     }
@@ -659,6 +675,10 @@ pub(super) fn splits(path: &str) -> impl Iterator<Item = (&str, &str)> {
 }
 
 impl Root for SupervisorCell {
+    fn is_owned_by_child(&self) -> bool {
+        self.is_owned_by_child.load(Ordering::Relaxed)
+    }
+
     fn setups(self: Arc<Self>) -> Vec<Setup> {
         self.setups_of_tree()
     }

@@ -20,5 +20,5 @@ mod shell;
 pub(crate) mod turns;
 mod view;
 
-pub(crate) use self::cell::{PoolHandle, SupervisorCell};
+pub(crate) use self::cell::{PoolHandle, RootOwner, SupervisorCell};
 pub(crate) use self::view::{Building, ChildSite, View};

@@ -9,7 +9,7 @@ use treewarden_base::drivers::MissingDriver;
 use treewarden_runtime::{Dispatcher, Failure, System};
 
 use super::Tree;
-use crate::driver::SupervisorCell;
+use crate::driver::{RootOwner, SupervisorCell};
 use crate::error::StartError;
 use crate::events::tree_log::TreeLog;
 use crate::spec::Supervisor;
@@ -66,11 +66,19 @@ impl Supervisor {
     ///
     /// Outside a tokio runtime.
     pub fn launch(self, system: &System) -> Result<Tree, StartError> {
-        launch(self, system)
+        launch(self, system, RootOwner::System)
+    }
+
+    /// Like [`launch`](Self::launch), for a child that runs a separate tree and stops it when it
+    /// stops itself. [`System::shutdown`] leaves the tree to that child, so the child's later
+    /// siblings can use the tree until they have stopped.
+    #[doc(hidden)]
+    pub fn launch_owned(self, system: &System) -> Result<Tree, StartError> {
+        launch(self, system, RootOwner::Child)
     }
 }
 
-fn launch(supervisor: Supervisor, system: &System) -> Result<Tree, StartError> {
+fn launch(supervisor: Supervisor, system: &System, owner: RootOwner) -> Result<Tree, StartError> {
     let path = supervisor.root_path();
     // Outside a runtime this panics, as documented, and is not mistaken for missing timers.
     drop(Handle::current());
@@ -82,7 +90,7 @@ fn launch(supervisor: Supervisor, system: &System) -> Result<Tree, StartError> {
     let tree = Tree { cell };
     #[cfg(feature = "signal")]
     crate::run::begins(&tree);
-    tree.cell.start_as_root();
+    tree.cell.start_as_root(owner);
     Ok(tree)
 }
 
@@ -111,7 +119,7 @@ pub(crate) fn build(
 }
 
 async fn start(supervisor: Supervisor, system: &System) -> Result<Tree, StartError> {
-    let tree = launch(supervisor, system)?;
+    let tree = launch(supervisor, system, RootOwner::System)?;
     let mut unfinished = StopOnDrop(Some(tree.cell.clone()));
     let started = tree.cell.started().await;
     unfinished.0 = None;

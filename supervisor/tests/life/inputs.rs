@@ -21,6 +21,10 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ("custom", "the supervisor treats it like the built-in kinds"),
     ("keeping", "it is `actor` with a factory that `kept` tests"),
     ("launch", "`start` calls it"),
+    (
+        "launch_owned",
+        "it differs from `launch` only beside other roots; see `tests/shutdown.rs`",
+    ),
     ("cancellation_token", "`spawned_with_token` calls it"),
     ("memory", "the machine treats it like `messages`"),
     ("placement max_children show", "deprecated aliases"),

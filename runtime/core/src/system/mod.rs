@@ -281,6 +281,8 @@ impl System {
     /// message, and is killed if that takes more than five seconds. Anything spawned after this
     /// call ends before its first message.
     ///
+    /// The separate tree of a cluster singleton or a placement host ends with the child that runs it.
+    ///
     /// Cancel safe: the shutdown continues if you drop the future.
     ///
     /// # Examples
@@ -302,9 +304,18 @@ impl System {
         if roots.is_empty() {
             return;
         }
+
+        // An owned root normally ends with its owner. It is still awaited, because an owner that is
+        // killed cannot wait for it.
+        let (owned, independent): (Vec<_>, Vec<_>) =
+            roots.into_iter().partition(|root| root.is_owned_by_child());
+
         // Use a separate task, because the caller may be an actor that this shutdown stops.
         let ending = task::spawn(async move {
-            for root in roots.into_iter().rev() {
+            for root in independent.into_iter().rev() {
+                root.shutdown().await;
+            }
+            for root in owned.into_iter().rev() {
                 root.shutdown().await;
             }
         });

@@ -42,6 +42,13 @@ pub trait Root: Inspect {
         false
     }
 
+    /// Returns whether a child of another root stops this root as part of its own stop. A shutdown of
+    /// the system then leaves it running until all other roots have ended.
+    #[doc(hidden)]
+    fn is_owned_by_child(&self) -> bool {
+        false
+    }
+
     /// Resolves if a held root has failed permanently, so that the program must end.
     #[doc(hidden)]
     fn failed(&self) -> Pin<Box<dyn Future<Output = Failure> + Send + '_>> {
