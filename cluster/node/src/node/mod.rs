@@ -666,8 +666,9 @@ impl Node {
     /// Shuts down gracefully: stops the singletons, delivers the accepted tells, closes the links,
     /// and leaves the cluster.
     ///
-    /// A `singleton::child` has the shutdown timeouts of its tree, and other singletons have 10
-    /// seconds. The tells of other nodes then have up to 10 seconds to reach this node's mailboxes.
+    /// Each `Singleton`, `singleton::child` and `Keyed` has its own time to stop. They stop one at a
+    /// time in reverse start order, so their times add up. Other singletons then have 10 seconds.
+    /// The tells of other nodes then have up to 10 seconds to reach this node's mailboxes.
     /// This node's own tells have as long again by default, and a warning reports the rest; see
     /// [`Links::shutdown`]. The leave is then gossiped for the membership's
     /// `leave_linger`, but for at most 10 seconds.

@@ -10,7 +10,7 @@ use treewarden_base::task;
 
 use super::candidates::{Candidacies, Participation, may_hide_singletons};
 use super::claim::Claim;
-use super::elections::{ActiveWork, Elections};
+use super::elections::{ActiveWork, Elections, Leaves};
 use super::line::{Candidate, Line};
 use super::machine::{Machine, SingletonCommand, Term, Voter, age};
 use super::options::SingletonOptions;
@@ -61,8 +61,7 @@ pub struct SingletonElection {
     founds: bool,
     has_joined: watch::Receiver<bool>,
     started: Instant,
-    /// The number of leaves of the node that are in progress.
-    leaving: watch::Receiver<usize>,
+    leaves: watch::Receiver<Leaves>,
     has_ended: bool,
     active_work: Arc<ActiveWork>,
     /// Set if the work is a supervision tree.
@@ -99,7 +98,7 @@ impl SingletonElection {
             founds: node.founds,
             has_joined: node.has_joined.clone(),
             started: Instant::now(),
-            leaving: node.leaving.subscribe(),
+            leaves: node.leaves.subscribe(),
             has_ended: false,
             active_work: node.active_work.clone(),
             active_trees: None,
@@ -207,10 +206,11 @@ impl SingletonElection {
         loop {
             // A leave can be cancelled, so this is decided in each round. The end of the node
             // counts as a leave, which makes the state machine stop the work.
-            if *self.leaving.borrow_and_update() == 0 && !self.has_ended {
-                self.machine.stay();
-            } else {
+            self.leaves.mark_unchanged();
+            if self.is_leaving() || self.has_ended {
                 self.machine.leave();
+            } else {
+                self.machine.stay();
             }
 
             // `look` advances the state machine. For an exclusive singleton, `with_right` holds its
@@ -221,7 +221,7 @@ impl SingletonElection {
                 self.set_running(true);
 
                 // A leave on another thread may have found no work since the check above.
-                if *self.leaving.borrow() > 0 {
+                if self.leaves.borrow().are_in_progress() {
                     self.stopped();
                     continue;
                 }
@@ -264,7 +264,7 @@ impl SingletonElection {
                 event = next_event => event.is_none(),
                 // An error means that the node was dropped. This election would keep its agent
                 // alive.
-                changed = self.leaving.changed() => changed.is_err(),
+                changed = self.leaves.changed() => changed.is_err(),
                 Ok(()) = self.metadata.changed() => false,
                 Ok(()) = self.candidacies.are_visible.changed() => false,
                 Ok(()) = self.has_joined.changed() => false,
@@ -394,11 +394,22 @@ impl SingletonElection {
             .set(self.number, takes_part.then_some(candidacy));
     }
 
+    /// Returns whether a leave of the node applies to this election. A running tree continues as
+    /// usual until the newer trees have stopped.
+    fn is_leaving(&self) -> bool {
+        let leaves = self.leaves.borrow();
+        if self.is_running && self.active_trees.is_some() {
+            leaves.have_reached(self.number)
+        } else {
+            leaves.are_in_progress()
+        }
+    }
+
     /// Returns whether the node is leaving, and its successor need not wait until it has left.
     ///
     /// That is true only for a tree. Other work may have names that only the leave releases.
     fn hands_over_early(&self) -> bool {
-        self.active_trees.is_some() && *self.leaving.borrow() > 0
+        self.active_trees.is_some() && self.is_leaving()
     }
 
     fn is_candidate(&self) -> bool {
@@ -447,7 +458,7 @@ impl SingletonElection {
 
     /// Returns why no reachable member runs the singleton, or `None` if one does or may do so.
     fn cause_of_vacancy(&self) -> Option<String> {
-        if self.is_running || *self.leaving.borrow() > 0 {
+        if self.is_running || self.is_leaving() {
             return None;
         }
         // The last record of a member that has crashed still lists the singleton as running.

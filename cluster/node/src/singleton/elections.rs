@@ -26,8 +26,7 @@ pub(crate) struct Elections {
     pub(super) founds: bool,
     /// Whether this process has [joined](crate::Node::joined) its cluster.
     pub(super) has_joined: watch::Receiver<bool>,
-    /// The number of leaves in progress. While it is above zero, the node runs no singletons.
-    pub(super) leaving: watch::Sender<usize>,
+    pub(super) leaves: watch::Sender<Leaves>,
     pub(super) candidacies: Candidacies,
     /// Work that the application stops, and releases of leases.
     pub(super) active_work: Arc<ActiveWork>,
@@ -52,7 +51,7 @@ impl Elections {
             agent: agent.clone(),
             founds,
             has_joined,
-            leaving: watch::Sender::new(0),
+            leaves: watch::Sender::default(),
             candidacies: Candidacies::publish(agent.clone()),
             active_work: Arc::default(),
             active_trees: Arc::default(),
@@ -95,7 +94,7 @@ impl Elections {
     }
 
     pub(crate) fn is_leaving(&self) -> bool {
-        *self.leaving.borrow() > 0
+        self.leaves.borrow().are_in_progress()
     }
 
     pub(super) fn next_number(&self) -> u64 {
@@ -105,10 +104,17 @@ impl Elections {
     /// Stops the singletons, so that other members can start them as soon as they learn of the
     /// leave.
     pub(crate) async fn hand_over(&self) -> HandedOver<'_> {
-        self.leaving.send_modify(|leaving| *leaving += 1);
+        self.leaves.send_modify(|leaves| leaves.count += 1);
         let handed_over = HandedOver(self);
 
-        self.active_trees.all_stopped().await;
+        // The trees stop one at a time and newest first, like the children of a supervisor. A call
+        // to a stopping tree waits until that tree has stopped, so two trees that stopped together
+        // and called each other would deadlock.
+        while let Some(newest) = self.active_trees.newest() {
+            self.leaves.send_modify(|leaves| leaves.advance_to(newest));
+            self.active_trees.stopped(newest).await;
+        }
+
         let stopped = timeout(HAND_OVER_TIME_MAX, self.active_work.all_stopped()).await;
         if stopped.is_err() {
             tracing::warn!("a singleton did not stop in time; the node is leaving anyway");
@@ -118,7 +124,39 @@ impl Elections {
 
     /// Reverts one handover, because the node does not leave after all.
     pub(crate) fn resume(&self) {
-        self.leaving.send_modify(|leaving| *leaving -= 1);
+        self.leaves.send_modify(Leaves::cancel_one);
+    }
+}
+
+/// The leaves of a node that are in progress. While there is one, the node starts no singletons.
+#[derive(Debug, Default)]
+pub(super) struct Leaves {
+    count: usize,
+    /// The number of the oldest election whose tree has been told to stop.
+    turn: Option<u64>,
+}
+
+impl Leaves {
+    pub(super) fn are_in_progress(&self) -> bool {
+        self.count > 0
+    }
+
+    /// Returns whether the tree of the election with this number must stop.
+    pub(super) fn have_reached(&self, number: u64) -> bool {
+        self.turn.is_some_and(|turn| turn <= number)
+    }
+
+    fn advance_to(&mut self, number: u64) {
+        if !self.have_reached(number) {
+            self.turn = Some(number);
+        }
+    }
+
+    fn cancel_one(&mut self) {
+        self.count -= 1;
+        if self.count == 0 {
+            self.turn = None;
+        }
     }
 }
 
@@ -155,15 +193,26 @@ impl ActiveWork {
         self.changed.send_replace(());
     }
 
+    /// Returns the number of the newest election whose singleton is running.
+    fn newest(&self) -> Option<u64> {
+        self.working.locked().iter().copied().max()
+    }
+
+    /// Resolves when the singleton of this election is not running.
+    async fn stopped(&self, number: u64) {
+        self.until(&|working| !working.contains(&number)).await;
+    }
+
     /// Resolves when no singleton is running.
     async fn all_stopped(&self) {
+        self.until(&<[u64]>::is_empty).await;
+    }
+
+    async fn until(&self, condition: &(dyn Fn(&[u64]) -> bool + Sync)) {
         let mut changed = self.changed.subscribe();
         loop {
-            let is_empty = {
-                let working = self.working.locked();
-                working.is_empty()
-            };
-            if is_empty || changed.changed().await.is_err() {
+            let is_met = condition(&self.working.locked());
+            if is_met || changed.changed().await.is_err() {
                 return;
             }
         }
