@@ -187,8 +187,7 @@ async fn serve(
     // A child that keeps crashing gets a growing backoff, and does not affect its siblings.
     let tree = Supervisor::dynamic(name)
         .intensity(u32::MAX, Duration::from_secs(1))
-        .start(cx.system())
-        .await?;
+        .launch_owned(cx.system())?;
     last_tree.set(&tree);
 
     let children = SharedChildren::default();
@@ -209,6 +208,7 @@ async fn serve(
         orders: JoinSet::new(),
     };
     let actor = treewarden_cluster::internal::spawn(cx.system(), "placement/host", actor);
+    actor.leave_stop_to_owner();
     let actor = ActorGuard(actor);
 
     // The group announces this host, so the actor must be reachable before it joins.
@@ -224,8 +224,8 @@ async fn serve(
         () = cx.cancelled() => None,
     };
 
-    // A shutdown of the system stops the actor and the tree ahead of this child. A failure would kill
-    // the placed children.
+    // An actor that is spawned during a shutdown of the system ends at once, so a restart of this
+    // child would fail again.
     if let Some(exit) = exit.filter(|_| !cx.system().is_closed()) {
         return Err(Failure::msg(exit));
     }

@@ -59,6 +59,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   not begun go to the next holder, and tells that are left over become dead letters.
 ///   An actor that exits or waits for its restart is not restarted, which ends that time early.
 ///   Its own calls to the name do not wait for the next holder.
+/// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
+///   They can therefore tell each other while they finish their calls.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
 ///   own node, because such a tell goes directly into the mailbox. Its caller then gets `NoReply`.
 ///   To pass on a request whose reply the singleton defers, ask the singleton and relay the answer.

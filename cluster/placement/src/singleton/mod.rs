@@ -49,7 +49,8 @@ use crate::succession::Succession;
 /// An actor of the tree can [register](ClusterGroups::register) a cluster-wide name when it starts.
 /// That succeeds even if the entry of its predecessor is still visible.
 ///
-/// Like a supervisor, this child has no shutdown timeout, so each child of the tree gets its own.
+/// Like a supervisor, this child has no shutdown timeout, so each child of the tree gets its own. The
+/// tree stops when this child stops, also in a [shutdown of the system](System::shutdown).
 ///
 /// When the singleton moves, the tree is shut down gracefully before the election is told that the
 /// work has stopped. For an [exclusive](treewarden_cluster::singleton::SingletonConfig::exclusive)
@@ -298,7 +299,7 @@ async fn serve(
                     name_precedence = Some(groups.mark_singleton_tree(&supervisor.root_path(), is_foreign));
 
                     // Do not wait for the start, because a stop may arrive before it completes.
-                    let running = tree.0.insert(supervisor.launch(&system)?);
+                    let running = tree.0.insert(supervisor.launch_owned(&system)?);
                     launched.set(running);
                     last_tree.set(running);
                 }
@@ -322,14 +323,6 @@ async fn serve(
                 held.set(false);
                 election.stopped();
 
-                // A shutdown of the system stops the tree ahead of this child, which is no failure.
-                if system.is_closed() {
-                    owner.end_start();
-                    succession.step_down();
-                    election.resign();
-                    cx.cancelled().await;
-                    return Ok(());
-                }
                 if let Owner::Singleton = owner {
                     election.resign();
                 }

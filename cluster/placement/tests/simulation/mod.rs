@@ -13,6 +13,7 @@
 //! | `routes` | Group routers and names beside nodes that are dead or hang, and other types |
 //! | `needless_waits` | Calls by name that no change of the directory could help |
 //! | `leaves` | Tells through remote references, from and to a node that leaves |
+//! | `stop_order` | The order in which singletons and placed children stop |
 //! | `scale` | Many names, members and monitors on one node |
 //! | `histories` | Random sequences of operations and faults |
 //! | `holders` | Which nodes are ready and hold work, under broken links, pauses and failing starts |
@@ -49,6 +50,7 @@ mod routes;
 mod scale;
 #[path = "../../../../app/src/testkit/simulation/socket.rs"]
 mod socket;
+mod stop_order;
 mod topics;
 mod trees;
 mod warnings;
