@@ -346,3 +346,19 @@ async fn cancelled_group_restart_keeps_served_and_spawned_children() {
     assert!(!served.is_finished());
     assert_eq!(tree.which_children().await.unwrap().len(), 2);
 }
+
+#[tokio::test(start_paused = true)]
+async fn group_restart_removes_a_killed_server_whose_listener_ended() {
+    let tree = start(Supervisor::one_for_all("app").child(puppet("db", &Log::default()))).await;
+    tree.serve("served", backlog(1), |_, _| pending::<()>())
+        .shutdown(Shutdown::BrutalKill);
+    sleep(SECOND).await;
+
+    let log = LogCapture::start(Level::INFO);
+    actor(&tree, "db").tell(Order::Fail).await.unwrap();
+    sleep(SECOND).await;
+    let lines = log.take();
+    let is_of_server = lines.iter().any(|line| line.message.contains("served"));
+    assert!(!is_of_server, "{lines:?}");
+    assert_eq!(tree.which_children().await.unwrap().len(), 1);
+}

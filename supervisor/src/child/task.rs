@@ -449,6 +449,8 @@ async fn run(
         }
         (_, Err(payload)) => ExitReason::Panicked(Panic::from_payload(payload)),
         (Some(Ok(())), _) if command == ChildCommand::Run || is_finished => ExitReason::Normal,
+        // The program's future has returned, and the task has only waited for its connections.
+        (None, _) if style == Style::Spawned && is_finished => ExitReason::Normal,
         _ if command == ChildCommand::Kill => ExitReason::Killed,
         _ => ExitReason::Shutdown,
     }
