@@ -20,6 +20,7 @@ mod hung;
 mod in_place;
 mod kept;
 mod last_words;
+mod late_work;
 mod life;
 mod limits;
 mod log;

@@ -91,7 +91,9 @@ async fn work_keeps_its_time_after_a_group_failure_in_the_drain() {
         sleep(SECOND).await;
         store.tell(Order::Fail).await
     });
-    let expected = "ended (shutdown) after 5s\n/app/idle#1 did not stop within 5s; killed";
+    let expected = "ended (shutdown) after 5s\n\
+                    /app/idle#1 did not stop within 5s; killed\n\
+                    /app/store was waiting for its restart, and did not finish its work";
     assert_eq!(tree.shutdown().await.to_string(), expected);
 }
 

@@ -123,6 +123,8 @@ pub(crate) struct SupervisorCell {
     /// Whether the parent is stopping this incarnation only to replace it or an ancestor, for
     /// recycling or for an operator's restart.
     pub(crate) is_replaced: AtomicBool,
+    /// The children whose restart a shutdown has cancelled, and that its report does not name yet.
+    pub(crate) cancelled_restarts: Mutex<Vec<Arc<str>>>,
     /// The number of shutdown plans that are running on this supervisor.
     plans: AtomicUsize,
     /// Whether no incarnation can follow this one.
@@ -209,6 +211,7 @@ impl SupervisorCell {
             grace: Mutex::default(),
             parent_has_failure: AtomicBool::new(false),
             is_replaced: AtomicBool::new(false),
+            cancelled_restarts: Mutex::default(),
             plans: AtomicUsize::new(0),
             abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
             pool_handles: Mutex::default(),

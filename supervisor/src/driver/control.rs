@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 
+use crate::events::tree_log::TreeLog;
 use crate::machine::{ChildKey, Shutdown};
 use crate::spawn::Serving;
 
@@ -29,8 +30,18 @@ pub(crate) struct Requests {
     pub(crate) shutdown: Option<Shutdown>,
     /// Whether the configuration has set the child's shutdown, which the handle then cannot change.
     pub(crate) is_shutdown_configured: bool,
+    /// Whether the child has time to finish its work if `shutdown` is not set.
+    pub(crate) has_time_by_default: bool,
     pub(crate) is_aborted: bool,
     pub(crate) is_intake: bool,
+}
+
+impl Requests {
+    /// Returns whether the program expects a stop to let the child finish its work.
+    fn has_time_to_finish(self) -> bool {
+        let has_time = |shutdown| shutdown != Shutdown::BrutalKill;
+        !self.is_aborted && self.shutdown.map_or(self.has_time_by_default, has_time)
+    }
 }
 
 /// The shared state of a spawned child.
@@ -49,6 +60,8 @@ pub struct Control {
     /// Notified by an abort, for a future that keeps running after its stop command.
     pub(crate) aborted: Notify,
     wait: Mutex<Wait>,
+    /// The path of a future that was dropped without a shutdown time, until it is reported.
+    dropped_early: Mutex<Option<Arc<str>>>,
 }
 
 impl Control {
@@ -56,6 +69,22 @@ impl Control {
         Control {
             has_handle: true,
             ..Control::default()
+        }
+    }
+
+    /// Records that the future was dropped without a shutdown time, or before its start.
+    pub(crate) fn note_early_drop(&self, log: &TreeLog, path: Arc<str>) {
+        *self.dropped_early.locked() = Some(path);
+        self.report_early_drop(log);
+    }
+
+    /// Reports such a future as unfinished if it should have had time. The handle calls this too,
+    /// because the supervisor may drop the future before `Spawned::shutdown` is called.
+    pub(crate) fn report_early_drop(&self, log: &TreeLog) {
+        let has_time = self.requests.locked().has_time_to_finish();
+        let path = self.dropped_early.locked().take_if(|_| has_time);
+        if let Some(path) = path {
+            log.note_unfinished(&path);
         }
     }
 

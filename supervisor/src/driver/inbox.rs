@@ -28,6 +28,31 @@ struct Queue {
     is_open: bool,
 }
 
+/// Holds a decision back until the messages that were queued when it became due have been handled.
+/// Later messages do not count, so a steady supply of them cannot postpone it.
+#[derive(Default)]
+pub(crate) struct EarlierMessages(Option<usize>);
+
+impl EarlierMessages {
+    /// Returns whether the decision may be made now. The first call counts the queued messages.
+    pub(crate) fn are_handled(&mut self, inbox: &Inbox) -> bool {
+        let left = *self.0.get_or_insert_with(|| inbox.len());
+        if left == 0 {
+            self.reset();
+        }
+        left == 0
+    }
+
+    pub(crate) fn note_handled(&mut self, count: usize) {
+        self.0 = self.0.map(|left| left.saturating_sub(count));
+    }
+
+    /// Records that the decision is no longer due.
+    pub(crate) fn reset(&mut self) {
+        self.0 = None;
+    }
+}
+
 impl Inbox {
     pub(crate) fn send(&self, message: Message) {
         self.queue.locked().waiting.push_back(message);

@@ -102,7 +102,7 @@ impl<H, R: Reason> Machine<H, R> {
         self.flags.strategy == Strategy::Dynamic
     }
 
-    fn admit(&mut self, spec: ChildSpec, handle: H) -> Result<ChildKey, AdminError<R>> {
+    pub(super) fn admit(&mut self, spec: ChildSpec, handle: H) -> Result<ChildKey, AdminError<R>> {
         spec.check(self.flags.auto_shutdown)
             .and_then(|()| spec.check_needs(|id| self.children.by_id(id).is_some()))
             .map_err(AdminError::Invalid)?;

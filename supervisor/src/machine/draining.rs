@@ -9,7 +9,11 @@
 //!    behind, step 2 is repeated before the next one stops.
 //!
 //! During steps 1 and 2 of a requested shutdown, the supervisor still restarts its other children
-//! and answers calls, because the work in flight depends on that.
+//! and answers calls, because the work in flight depends on that. It restarts no group, and nothing
+//! at all in step 3, which includes the drain of its subtrees.
+//!
+//! A spawn has no caller that could handle a rejection. Step 3 therefore begins with the start of the
+//! spawns that have waited for a busy supervisor.
 //!
 //! A supervisor without intake and work goes straight to step 3, which is OTP's behavior.
 
@@ -17,10 +21,10 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use super::command::TimerSubject;
-use super::supervisor::Activity;
+use super::supervisor::{Activity, QueuedSpawn};
 use super::{
-    CallId, ChildKey, ChildRole, ChildSpec, ExitCause, Machine, Reason, Report, Shutdown, Status,
-    Strategy,
+    Answer, CallId, ChildKey, ChildRole, ChildSpec, ExitCause, Machine, Reason, Report, Shutdown,
+    Status, Strategy,
 };
 
 /// An action that only a driver with work in flight and a shutdown report has to execute.
@@ -85,9 +89,14 @@ impl<R> Drain<R> {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Records whether any work is in flight.
+    /// Records whether any work is in flight that has not had its time yet.
     pub(crate) fn set_has_work(&mut self, has_work: bool) {
         self.drain.has_work = has_work;
+
+        // The supply has ended, so a wait for later work is no longer futile.
+        if !has_work && self.drain.wait == WaitForWork::Expired {
+            self.drain.wait = WaitForWork::Idle;
+        }
     }
 
     /// Returns why the supervisor stops, from step 1 until it is started again.
@@ -286,7 +295,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Returns whether step 3 may proceed. If it may not, a later event resumes it.
     pub(super) fn poll_drain(&mut self) -> bool {
-        if !self.drain.awaited.is_empty() {
+        if !self.drain.awaited.is_empty() || self.is_starting_spawn() {
             return false;
         }
         match self.drain.wait {
@@ -298,6 +307,34 @@ impl<H, R: Reason> Machine<H, R> {
             }
             WaitForWork::Idle | WaitForWork::Expired => true,
         }
+    }
+
+    /// Starts the queued spawns out of turn, so that they are stopped like earlier ones.
+    pub(super) fn start_queued_spawns(&mut self, cause: &ExitCause<R>, now: Duration) {
+        // A spawned future may rely on the start of all listed children.
+        let has_started = !matches!(
+            self.activity,
+            Activity::NotBegun | Activity::StartAll { .. }
+        );
+        let is_orderly = matches!(cause, ExitCause::Shutdown | ExitCause::AutoShutdown { .. });
+        if !has_started || !is_orderly {
+            return;
+        }
+
+        for QueuedSpawn { call, spec, handle } in self.take_queued_spawns() {
+            let admitted = self.admit(spec, handle);
+            if let Ok(child) = admitted {
+                self.start(child, now);
+            }
+            self.reply(call, admitted.map(Answer::Started));
+        }
+    }
+
+    /// Returns whether the latest spawn is starting. Its stop must wait, because the driver applies
+    /// its shutdown setting at that start. The driver confirms each such start at once.
+    fn is_starting_spawn(&self) -> bool {
+        let last = self.children.last().and_then(|key| self.children.get(key));
+        last.is_some_and(|child| child.status() == Status::Starting && child.spec.is_spawn())
     }
 
     /// Returns whether the supervisor is a mere set of spawned futures, like a `JoinSet`. Nothing

@@ -32,6 +32,7 @@ impl<H, R: Reason> Machine<H, R> {
                 Some(child)
             }
         };
+        self.start_queued_spawns(&cause, now);
 
         self.refuse_waiting_calls();
         self.begin_drain(cause.clone(), now);

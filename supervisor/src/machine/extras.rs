@@ -60,6 +60,11 @@ impl ChildSpec {
         self.extras.as_ref().is_some_and(|extras| extras.is_spawned)
     }
 
+    /// Returns whether the child comes from `Tree::spawn`, and not from a specification.
+    pub(super) fn is_spawn(&self) -> bool {
+        self.is_spawned() && self.leaves()
+    }
+
     /// Returns whether the child is known to bring in new work.
     pub(crate) fn brings_work(&self) -> bool {
         let extras = self.extras.as_ref();

@@ -234,7 +234,7 @@ impl<H, R: Reason> Machine<H, R> {
 
             // Settling would remove a spawned child, although it has neither returned nor been
             // terminated. Its handle and its listener wait for the next start instead.
-            if child.spec.is_spawned() && child.spec.leaves() {
+            if child.spec.is_spawn() {
                 self.children.set_status(key, Status::Stopped);
             } else {
                 self.settle(key, Settles::Otherwise, now);

@@ -191,6 +191,13 @@ enum Message<H> {
     Change,
 }
 
+/// A call from `Tree::spawn` that has waited in the inbox.
+pub(super) struct QueuedSpawn<H> {
+    pub(super) call: CallId,
+    pub(super) spec: ChildSpec,
+    pub(super) handle: H,
+}
+
 impl<H, R: Reason> Machine<H, R> {
     /// Creates a supervisor without children. `seed` affects only jitter and the children's keys.
     #[must_use]
@@ -733,6 +740,25 @@ impl<H, R: Reason> Machine<H, R> {
             Message::TryAgain { child, .. } => self.takes_siblings(*child),
             _ => false,
         })
+    }
+
+    /// Removes the spawns from the inbox, and returns them in arrival order.
+    pub(super) fn take_queued_spawns(&mut self) -> Vec<QueuedSpawn<H>> {
+        let mut spawns = Vec::new();
+        for message in std::mem::take(&mut self.inbox) {
+            match message {
+                Message::Call {
+                    call,
+                    request: Request::StartChild { spec, handle },
+                } if spec.is_spawn() => spawns.push(QueuedSpawn {
+                    call,
+                    spec: *spec,
+                    handle,
+                }),
+                other => self.inbox.push_back(other),
+            }
+        }
+        spawns
     }
 
     /// Empties the inbox before the supervisor exits. Calls get an error, and other messages are

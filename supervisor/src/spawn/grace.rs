@@ -141,7 +141,11 @@ async fn run_after_stop(
         return Some(result);
     }
 
-    // The future was idle, or has not returned within the grace period.
+    // The future was idle, or has not returned within the grace period. Its handle may have set a
+    // time since the stop, or may still do so.
+    if control.has_handle {
+        control.note_early_drop(&supervisor.log, cx.path().clone());
+    }
     if supervisor.log.repeats().admit(cx.path(), "was dropped") {
         tracing::warn!(
             path = %cx.path(),

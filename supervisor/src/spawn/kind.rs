@@ -47,6 +47,8 @@ pub(super) struct Ending {
     pub(super) log: TreeLog,
     pub(super) supervisor: Arc<str>,
     pub(super) name: Arc<str>,
+    /// `None` for a server, which has no work before its start.
+    pub(super) job: Option<Arc<Control>>,
 }
 
 impl Ending {
@@ -55,10 +57,18 @@ impl Ending {
         let Some(told) = self.told.take() else {
             return;
         };
-        let reason =
-            last_exit.unwrap_or_else(|| not_started(&self.log, &self.supervisor, &self.name));
+        let reason = last_exit.unwrap_or_else(|| self.report_not_started());
         // The send usually fails, because most handles are dropped immediately.
         let _ = told.send(reason);
+    }
+
+    fn report_not_started(&self) -> ExitReason {
+        // A child that was abandoned has no exit either, but has been reported as stalled.
+        if let Some(job) = self.job.as_ref().filter(|job| job.key.get().is_none()) {
+            let path = format!("{}/{}", self.supervisor, self.name);
+            job.note_early_drop(&self.log, path.into());
+        }
+        not_started(&self.log, &self.supervisor, &self.name)
     }
 }
 

@@ -184,9 +184,14 @@ impl Tree {
     ///   See also `spawn_with_token` (feature `cancellation`).
     ///
     /// Several children may have the same name. A dynamic supervisor numbers all its children, and
-    /// any other supervisor numbers the later ones. If the supervisor has exited or is
-    /// [full](crate::Supervisor::children_max), nothing is started, and both the log and
-    /// [`Spawned`] report that.
+    /// any other supervisor numbers the later ones.
+    ///
+    /// A future that is spawned before step 3 of a [shutdown](Self::shutdown) still starts, even
+    /// if the supervisor is busy with another child. Nothing is started from step 3 on, if the
+    /// supervisor stops before its own start is complete, or if it is
+    /// [full](crate::Supervisor::children_max). Both the log and [`Spawned`] report that. If the
+    /// future has a [shutdown time](Spawned::shutdown), the report of the shutdown is not clean.
+    /// For a job that a child's cleanup leaves behind, use [`spawn_once`](Self::spawn_once).
     #[track_caller]
     pub fn spawn<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
     where
@@ -296,6 +301,7 @@ impl Tree {
             log: self.cell.log.clone(),
             supervisor: self.path().clone(),
             name: name.clone(),
+            job: recipe.serving.is_none().then(|| control.clone()),
         };
         let stops = recipe.stops;
         // The child belongs to one supervisor, which builds it once.
@@ -320,6 +326,7 @@ impl Tree {
             tune.child(&self.cell.path_of(child.id()), &mut child);
             control.requests.locked().is_shutdown_configured = child.spec.has_own_deadline();
         }
+        control.requests.locked().has_time_by_default = child.spec.has_time_to_finish();
 
         // If the supervisor has exited, the message and the child are dropped, and the handle
         // reports that.
@@ -389,6 +396,7 @@ impl Spawned {
                         requests.shutdown = Some(shutdown);
                     }
                 });
+                control.report_early_drop(&tree.cell.log);
             }
             Handle::Once(shared) => shared.set_shutdown(shutdown),
         }

@@ -1,6 +1,8 @@
 //! Puppets: test actors that execute a test's commands and log their lifecycle.
 #![allow(dead_code)]
 
+pub(crate) mod jobs;
+
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 

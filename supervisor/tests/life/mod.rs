@@ -23,7 +23,8 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use treewarden_base::random::Random;
-use treewarden_supervisor::{Autoscale, ShutdownPlan, ShutdownReport, TreeEvent};
+use treewarden_runtime::Failure;
+use treewarden_supervisor::{Autoscale, Child, ShutdownPlan, ShutdownReport, TreeEvent};
 use treewarden_test_support::seeds::{for_seeds, seeds};
 
 use self::judge::judge;
@@ -233,6 +234,10 @@ async fn end(random: &mut Random, world: &Arc<World>) -> Result<Option<ShutdownR
         requests.accept(store.clone())
     });
 
+    if random.one_in(4) {
+        world.jobs.spawn_burst_at_stop(tree);
+    }
+
     let (knock, clients) = (world.knock.clone(), world.clients.clone());
     let has_requests = !random.one_in(3);
     tokio::spawn(async move {
@@ -253,6 +258,20 @@ async fn end(random: &mut Random, world: &Arc<World>) -> Result<Option<ShutdownR
             .unwrap()
             .try_tell(children::Job::Exit(children::Exit::Failure));
         sleep(short_delay(random) + SECOND / 20).await;
+    }
+
+    // Jobs may wait behind the start of a sibling.
+    if random.one_in(4) {
+        let slow = Child::task("slow", |cx| async move {
+            sleep(SECOND / 2).await;
+            cx.ready();
+            cx.cancelled().await;
+            Ok::<(), Failure>(())
+        });
+        let busy = tree.clone();
+        tokio::spawn(async move { busy.start_child(slow).await });
+        sleep(SECOND / 20).await;
+        world.jobs.spawn_burst(tree);
     }
 
     trace("the end");
@@ -349,6 +368,11 @@ fn judge_end(world: &World, report: Option<ShutdownReport>) -> Result<(), Fault>
             completed == stored,
             "a clean report means that no message was lost",
             seen,
+        )?;
+        require(
+            world.jobs.lost() == 0,
+            "a clean report means that every job has completed",
+            format_args!("{} lost", world.jobs.lost()),
         )?;
     }
     Ok(())

@@ -19,6 +19,7 @@ use super::children::{Job, Probes, work, worker};
 use super::judge::Facts;
 use super::plan::{Kind, Node, Plan};
 use super::{SECOND, pick};
+use crate::common::jobs::Jobs;
 
 pub(super) const ROOT: &str = "/app";
 pub(super) const STORE: &str = "/app/store";
@@ -72,6 +73,7 @@ pub(super) struct World {
     pub(super) workers: Workers<Job>,
     pub(super) partitions: Partitions<Job>,
     pub(super) requests: Arc<Requests>,
+    pub(super) jobs: Jobs,
     /// Makes the handwritten accept loop take one request.
     pub(super) knock: Arc<Notify>,
     pub(super) clients: mpsc::Sender<()>,
@@ -169,6 +171,7 @@ impl World {
             probes,
             pool,
             requests,
+            jobs: Jobs::default(),
             knock,
             clients,
             nodes: Mutex::new(nodes),

@@ -11,11 +11,12 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use treewarden_base::random::Random;
 use treewarden_supervisor::machine::Strategy;
-use treewarden_supervisor::{Child, Restart, Shutdown, ShutdownReport, Supervisor};
+use treewarden_supervisor::{Child, Restart, Shutdown, ShutdownReport, Supervisor, Tree};
 use treewarden_test_support::seeds::for_seeds;
 
 use self::build::{ACCEPT_INTERVAL, Life, Lives, START_TIMEOUT, build, endless_backoff};
 use self::plan::{Kind, Node, Plan, Restarting, Way, Worker};
+use crate::common::jobs::Jobs;
 use crate::common::{Log, Order, actor, puppet, system};
 
 /// Longer than any correct stop.
@@ -50,12 +51,16 @@ fn check(way: Way) {
 
         // A busy root would handle the failure of the trigger late.
         plan.add_restarts(random, matches!(way, Way::Shutdown | Way::StopByParent));
+        let has_jobs = matches!(way, Way::Shutdown | Way::StopByParent) && random.one_in(4);
+        let jobs = has_jobs.then(Jobs::default);
+
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         let runtime = runtime.enable_time().start_paused(true).build().unwrap();
         runtime.block_on(async {
             let lives = Lives::default();
             let stopped_at = Instant::now() + UPTIME;
-            let report = run(&plan, way, &lives).await;
+            let report = run(&plan, way, &lives, jobs.as_ref()).await;
+            assert_eq!(jobs.map_or(0, |jobs| jobs.lost()), 0, "lost jobs: {plan:?}");
 
             let mut judge = Judge {
                 lives: lives.lock().unwrap().clone(),
@@ -77,7 +82,7 @@ fn check(way: Way) {
 }
 
 /// Starts the tree and stops it. Returns the report if this way has one.
-async fn run(plan: &Plan, way: Way, lives: &Lives) -> Option<ShutdownReport> {
+async fn run(plan: &Plan, way: Way, lives: &Lives, jobs: Option<&Jobs>) -> Option<ShutdownReport> {
     let backoff = match way {
         Way::GivingUp => endless_backoff().max_consecutive(0),
         _ => endless_backoff(),
@@ -92,7 +97,20 @@ async fn run(plan: &Plan, way: Way, lives: &Lives) -> Option<ShutdownReport> {
     }
     let tree = root.start(&system()).await.unwrap();
     complete(&tree.supervisor(path).unwrap());
-    sleep(UPTIME).await;
+    let uptime = sleep(UPTIME);
+    if let Some(jobs) = jobs {
+        let supervisors = ordered_supervisors(plan, tree.supervisor(path).unwrap());
+        for supervisor in &supervisors {
+            jobs.spawn_burst_at_stop(supervisor);
+        }
+
+        // The restarts of the plan are in progress by then.
+        sleep(UPTIME - Duration::from_millis(50)).await;
+        for supervisor in &supervisors {
+            jobs.spawn_burst(supervisor);
+        }
+    }
+    uptime.await;
 
     match way {
         Way::Shutdown => return Some(tree.shutdown().await),
@@ -106,6 +124,19 @@ async fn run(plan: &Plan, way: Way, lives: &Lives) -> Option<ShutdownReport> {
         Way::GivingUp => Some(tree.shutdown().await),
         _ => None,
     }
+}
+
+/// Returns the supervisors that are not dynamic. Further children do not change their time limits.
+fn ordered_supervisors(plan: &Plan, tree: Tree) -> Vec<Tree> {
+    let mut found = Vec::new();
+    for node in &plan.children {
+        if let Node::Subtree(subtree) = node {
+            let below = tree.supervisor(&subtree.name).unwrap();
+            found.extend(ordered_supervisors(subtree, below));
+        }
+    }
+    found.extend((plan.strategy != Strategy::Dynamic).then_some(tree));
+    found
 }
 
 fn limit_of(shutdown: Shutdown) -> Duration {

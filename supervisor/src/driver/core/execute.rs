@@ -128,7 +128,7 @@ impl Core {
             DrainCommand::DropWork
                 if self.machine.stop_cause().is_some() || cell.grace_period().is_some() => {}
             DrainCommand::DropWork => self.drop_work(cell),
-            DrainCommand::CancelRestart { child } => self.note_unfinished(cell, child),
+            DrainCommand::CancelRestart { child } => self.cancel_restart(cell, child),
             DrainCommand::CancelRenewal { child } => {
                 // Only an actor hands work over. Any other child has finished as after a stop.
                 let entry = self.machine.child(child).map(|child| child.handle());

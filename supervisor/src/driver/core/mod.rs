@@ -26,6 +26,7 @@ use std::task::Waker;
 
 use tokio::sync::oneshot;
 use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::Life;
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Panic, Totals};
@@ -37,6 +38,7 @@ use self::numbers::Numbers;
 use self::one_shots::OneShots;
 use super::SupervisorCell;
 use super::control::Control;
+use super::inbox::EarlierMessages;
 use super::reading::RemovedTotals;
 use super::{Building, ChildSite, View};
 use crate::error::{CallError, StartError};
@@ -135,8 +137,10 @@ pub(crate) struct Core {
     /// Whether the machine's commands have filled the last slice; see `execute`.
     has_commands_left: bool,
     timers: BTreeMap<(std::time::Duration, u64), Timer>,
-    /// The number of messages that were queued when a timer became due, and are still unhandled.
-    messages_before_timers: Option<usize>,
+    /// The messages that were queued when a timer became due.
+    messages_before_timers: EarlierMessages,
+    /// The messages that were queued when the wait for the one-shot futures was over.
+    messages_of_work: EarlierMessages,
     epoch: Instant,
     /// The time until which the supervisor's task sleeps, unless it is woken.
     sleeps_until: Option<Instant>,
@@ -171,7 +175,8 @@ impl Core {
             calls_made: 0,
             has_commands_left: false,
             timers: BTreeMap::new(),
-            messages_before_timers: None,
+            messages_before_timers: EarlierMessages::default(),
+            messages_of_work: EarlierMessages::default(),
             epoch: Instant::now(),
             sleeps_until: None,
             is_running: false,
@@ -303,7 +308,9 @@ impl Core {
         }
 
         self.timers.clear();
-        self.messages_before_timers = None;
+        self.messages_before_timers.reset();
+        self.messages_of_work.reset();
+        cell.cancelled_restarts.locked().clear();
         cell.inbox.send(Message::Begin);
         cell.inbox.set_open(true);
         true
@@ -397,9 +404,8 @@ impl Core {
                 self.cut_one_shots(cell);
             }
         }
-        if let Some(count) = &mut self.messages_before_timers {
-            *count = count.saturating_sub(handled);
-        }
+        self.messages_before_timers.note_handled(handled);
+        self.messages_of_work.note_handled(handled);
 
         let mut is_full = handled == BATCH;
         if !self.machine.has_ended() && !self.has_commands_left {
@@ -585,16 +591,14 @@ impl Core {
     fn fire_due_timers(&mut self, cell: &SupervisorCell) -> usize {
         let now = self.epoch.elapsed();
         if self.timers.keys().next().is_none_or(|(at, _)| *at > now) {
-            self.messages_before_timers = None;
+            self.messages_before_timers.reset();
             return 0;
         }
 
         // A child that has exited in time is not overdue, even if many others have exited before it.
-        let queued = || cell.inbox.len();
-        if *self.messages_before_timers.get_or_insert_with(queued) > 0 {
+        if !self.messages_before_timers.are_handled(&cell.inbox) {
             return 0;
         }
-        self.messages_before_timers = None;
 
         let mut fired = 0;
         while fired < BATCH

@@ -87,6 +87,15 @@ enum FollowUps {
     Awaited,
 }
 
+/// The futures for which the other children have not waited yet. Only these are the state machine's
+/// work. Any other future has had its time, and is merely slow to exit.
+#[derive(Default)]
+struct NewWork {
+    /// The latest wait includes the futures up to this number.
+    after: u64,
+    count: usize,
+}
+
 #[derive(Default)]
 pub(crate) struct OneShots {
     slots: Vec<Option<Arc<OneShot>>>,
@@ -104,6 +113,7 @@ pub(crate) struct OneShots {
     latest: Option<Instant>,
     rounds: Rounds,
     follow_ups: FollowUps,
+    new_work: NewWork,
     /// When to wake which slot. The entry of a future that has exited stays, and does no harm.
     alarms: BTreeSet<(Instant, usize)>,
     /// Whether this turn has woken an overdue future, which exits once the supervisor yields.
@@ -147,6 +157,7 @@ impl OneShots {
             self.slots.len() - 1
         });
         self.slots[slot] = Some(future);
+        self.new_work.count += 1;
         slot
     }
 
@@ -163,6 +174,9 @@ impl OneShots {
             self.free = Vec::new();
         }
 
+        if future.number() > self.new_work.after {
+            self.new_work.count -= 1;
+        }
         if future.number() <= self.rounds.up_to {
             self.rounds.awaited -= 1;
             if self.rounds.awaited == 0 && self.rounds.begun < ROUNDS_MAX {
@@ -196,6 +210,14 @@ impl OneShots {
         self.begin_round();
     }
 
+    /// Records that the current wait includes all futures that are present.
+    fn await_new_work(&mut self) {
+        self.new_work = NewWork {
+            after: self.last_number,
+            count: 0,
+        };
+    }
+
     /// Records that a one-shot future has spawned another during the drain.
     pub(crate) fn note_follow_up(&mut self) {
         if self.follow_ups == FollowUps::None {
@@ -210,6 +232,7 @@ impl OneShots {
         }
         self.follow_ups = FollowUps::Awaited;
         self.to_stop = 0..self.slots.len();
+        self.await_new_work();
         true
     }
 
@@ -329,8 +352,16 @@ impl Core {
         if self.one_shots.remove(slot, future) {
             cell.inbox.wake();
         }
-        self.machine.set_has_work(!self.one_shots.is_empty());
+        self.review_work(cell);
         self.announce_vacancy();
+    }
+
+    /// Tells the state machine if its work has ended. A future that has exited still counts while the
+    /// inbox may hold its messages, such as a spawn, because step 3 would reject them.
+    fn review_work(&mut self, cell: &SupervisorCell) {
+        if self.one_shots.new_work.count == 0 && cell.inbox.is_empty() {
+            self.machine.set_has_work(false);
+        }
     }
 
     /// Wakes the servers that wait for a free slot.
@@ -364,6 +395,7 @@ impl Core {
         self.one_shots.stop_all();
         self.one_shots.visit_slice();
         self.one_shots.phase = Phase::WithChildren;
+        self.report_cancelled_restarts(cell);
     }
 
     /// Executes `AwaitWork`.
@@ -373,7 +405,9 @@ impl Core {
             return self.machine.handle(Event::WorkAwaited, self.now());
         }
         self.one_shots.stop_all();
+        self.one_shots.await_new_work();
         self.one_shots.phase = Phase::Awaited;
+        self.report_cancelled_restarts(cell);
         cell.inbox.wake();
     }
 
@@ -401,11 +435,18 @@ impl Core {
 
     /// Responds to `AwaitWork` once the wait is over.
     pub(super) fn advance_drain(&mut self, cell: &SupervisorCell) {
+        self.review_work(cell);
         let work = &mut self.one_shots;
-        if work.phase == Phase::Awaited
-            && (work.is_empty() || (work.is_due() && !work.extend_for_follow_ups()))
-        {
+        let is_over = work.phase == Phase::Awaited
+            && (work.is_empty() || (work.is_due() && !work.extend_for_follow_ups()));
+        if !is_over {
+            return self.messages_of_work.reset();
+        }
+
+        // The response must not overtake what the futures have sent before they exited.
+        if self.messages_of_work.are_handled(&cell.inbox) {
             self.one_shots.phase = Phase::WithChildren;
+            self.machine.set_has_work(self.one_shots.new_work.count > 0);
             self.machine.handle(Event::WorkAwaited, self.now());
             self.execute(cell);
         }

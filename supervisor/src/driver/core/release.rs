@@ -7,6 +7,8 @@
 
 use std::sync::atomic::Ordering;
 
+use treewarden_base::sync::MutexExt;
+
 use super::Core;
 use super::entry::Backlog;
 use crate::driver::SupervisorCell;
@@ -57,6 +59,41 @@ impl Core {
         for (child, key) in std::mem::take(&mut self.initial) {
             if let Some(key) = key.filter(|key| self.machine.child(*key).is_some()) {
                 self.unreleased.insert(key, child);
+            }
+        }
+    }
+
+    /// Executes `CancelRestart`. A child without work of its own is reported only if work in flight
+    /// has to do without it, which may turn out later.
+    pub(super) fn cancel_restart(&mut self, cell: &SupervisorCell, key: ChildKey) {
+        self.note_unfinished(cell, key);
+
+        // A plan stops the child on purpose, and a failure drops the work.
+        if self.machine.stop_cause().is_none() || self.stops_for_failure(cell) {
+            return;
+        }
+        let Some(entry) = self.machine.child(key).map(|child| child.handle()) else {
+            return;
+        };
+
+        // Work reaches a child through its address. A group strategy declares a dependency too.
+        let has_address = entry.kind.host().is_some() || entry.supervisor().is_some();
+        let may_be_used = has_address || self.machine.takes_siblings(key);
+        if may_be_used && entry.backlog != Backlog::Reported {
+            cell.cancelled_restarts.locked().push(entry.path().clone());
+            self.report_cancelled_restarts(cell);
+        }
+    }
+
+    /// If this supervisor has work to drain, reports the children here and above that are down.
+    pub(super) fn report_cancelled_restarts(&self, cell: &SupervisorCell) {
+        let Some(cell) = cell.myself.upgrade().filter(|_| !self.one_shots.is_empty()) else {
+            return;
+        };
+        for supervisor in cell.lineage() {
+            let paths = std::mem::take(&mut *supervisor.cancelled_restarts.locked());
+            for path in &paths {
+                supervisor.log.note_unfinished(path);
             }
         }
     }
