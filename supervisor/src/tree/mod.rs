@@ -170,7 +170,7 @@ impl Tree {
     ///
     /// Under `one_for_all` and `rest_for_one`, the next failure that restarts the child's group
     /// starts the child again, as in OTP. If the group waits for the restart of this child, the
-    /// whole group stays stopped.
+    /// whole group stays stopped. Its spawned futures and servers stay in the tree too.
     ///
     /// # Errors
     ///
@@ -401,12 +401,15 @@ impl Tree {
         Reader::below(self.cell.clone())
     }
 
-    /// Stops all children, each with its own deadline, and resolves when all have exited. A start
-    /// in progress is interrupted.
+    /// Stops all children, each with its own deadline, and resolves when all have exited.
     ///
     /// 1. The [intake](Child::intake) stops, such as a server's listener.
     /// 2. The [one-shot futures](Self::spawn_once) drain, such as its connections.
     /// 3. The other children stop in reverse start order, or together under a dynamic supervisor.
+    ///
+    /// A start in progress continues until it is that child's turn to stop, and is then interrupted.
+    /// Its [`start_timeout`](Child::start_timeout) still applies. Without one, it is interrupted
+    /// after five seconds of step 3 at the latest. A child in its backoff is not started again.
     ///
     /// If this supervisor is not the root, its parent decides whether to restart it. The parent
     /// sees an unrequested exit with the reason `Shutdown`.
