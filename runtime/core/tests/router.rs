@@ -277,6 +277,58 @@ async fn recycled_worker_keeps_its_keys_and_gets_no_other_messages() {
     }
 }
 
+/// Records whether a router accepts a message while its state is dropped.
+struct TellsInDrop {
+    router: Router<Msg>,
+    accepted: Arc<std::sync::Mutex<Vec<bool>>>,
+}
+
+impl Actor for TellsInDrop {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, msg: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        match msg {
+            Msg::Panic => Err(Failure::msg("told to")),
+            _ => Ok(()),
+        }
+    }
+}
+
+impl Drop for TellsInDrop {
+    fn drop(&mut self) {
+        let is_accepted = self.router.try_tell(Msg::Count).is_ok();
+        self.accepted.lock().unwrap().push(is_accepted);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn earlier_crash_does_not_make_a_recycled_worker_unavailable() {
+    let router = seeded(Routing::RoundRobin);
+    let accepted = Arc::<std::sync::Mutex<Vec<bool>>>::default();
+    let factory = {
+        let shared = (router.clone(), accepted.clone());
+        move |_| {
+            let (router, accepted) = shared.clone();
+            async { Ok(Some(TellsInDrop { router, accepted })) }
+        }
+    };
+    let (observer, _events) = events();
+    let hosted = system().host(HostSpec::new("/worker"), factory, observer);
+    let (worker, host) = hosted.unwrap();
+    router.add(worker.clone());
+    host.start();
+    worker.tell(Msg::Panic).await.unwrap();
+    settle().await;
+    host.start();
+    settle().await;
+
+    accepted.lock().unwrap().clear();
+    host.renew();
+    settle().await;
+    assert_eq!(*accepted.lock().unwrap(), [true]);
+}
+
 #[tokio::test(start_paused = true)]
 async fn broadcast_includes_a_recycled_worker() {
     let (router, workers, _) = with_recycled_worker(Routing::RoundRobin).await;

@@ -333,7 +333,12 @@ fn given_up<A: Actor>(cell: &Cell<A::Msg>, kept: &mut Option<A>) -> Outcome {
 /// Drops the instance and returns its exit.
 fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason) -> Outcome {
     let core = &cx.cell.core;
-    core.no_longer_runs();
+
+    // Routers recognize a recycled actor by its last exit, so it runs until that is recorded.
+    if !(reason.is_orderly() && core.is_renewed()) {
+        core.no_longer_runs();
+    }
+
     // If the handler has returned, the receipt is already settled and this has no effect.
     if let Some(context) = &cx.message {
         context.settle(false);
@@ -346,6 +351,7 @@ fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason
     let reason = drop_actor(core, kept.take(), reason);
     let incarnation = core.incarnation();
     core.set_last_exit(incarnation, reason.clone());
+    core.no_longer_runs();
     cx.cell.settle_stash(&reason);
     core.complete_shutdown();
     Outcome::Ended(Life::Exited {
