@@ -49,6 +49,7 @@ mod slashes;
 mod slices;
 mod spawn;
 mod spawn_shutdown;
+mod stop_meets_crash;
 mod stop_meets_start;
 mod stop_order;
 mod stop_ways;

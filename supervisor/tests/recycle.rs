@@ -507,20 +507,45 @@ async fn changed_policy_applies_to_a_running_child() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn stop_reports_the_queue_that_recycling_has_left_behind() {
-    for is_planned in [false, true] {
-        let tree = start(Supervisor::one_for_one("app").child(slow("a").drain(true))).await;
+async fn stop_during_the_cleanup_of_a_recycling_still_drains() {
+    for way in ["shutdown", "plan", "intake", "terminate"] {
+        let mut child = slow("a").drain(true);
+        if way == "intake" {
+            child = child.intake();
+        }
+        let tree = start(Supervisor::one_for_one("app").child(child)).await;
         let a: ActorRef<Step> = tree.actor("a").unwrap();
         assert!(a.try_tell(Step::Sleep(2 * SECOND)).is_ok());
-        assert!(a.try_tell(Step::Sleep(SECOND)).is_ok());
 
-        // The cleanup has begun, so the actor can no longer drain.
-        sleep(Duration::from_millis(2100)).await;
-        let mut plan = treewarden_supervisor::ShutdownPlan::new();
-        if is_planned {
-            plan = plan.child("a");
-        }
-        let report = plan.run(&tree).await.tree;
-        assert_eq!(report.unfinished, ["/app/a".into()], "{is_planned}");
+        let stop = async {
+            // The cleanup has begun, so this incarnation can no longer drain.
+            sleep(Duration::from_millis(2100)).await;
+            let mut plan = treewarden_supervisor::ShutdownPlan::new();
+            match way {
+                "plan" => plan = plan.child("a"),
+                "terminate" => tree.terminate_child("a").await.unwrap(),
+                _ => {}
+            }
+            plan.run(&tree).await.tree
+        };
+        let (answer, report) = tokio::join!(a.ask(Step::Ping), stop);
+        assert_eq!(answer, Ok(()), "{way}");
+        assert!(report.is_clean(), "{way}: {report}");
+        assert_eq!(a.incarnation(), 2, "{way}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_after_a_recycling_has_the_deadline_of_its_stop() {
+    let child = slow("a").drain(true);
+    let child = child.shutdown(treewarden_supervisor::Shutdown::Timeout(SECOND));
+    let tree = start(Supervisor::one_for_one("app").child(child)).await;
+    let a: ActorRef<Step> = tree.actor("a").unwrap();
+    assert!(a.try_tell(Step::Sleep(2 * SECOND)).is_ok());
+    assert!(a.try_tell(Step::Sleep(60 * SECOND)).is_ok());
+    sleep(Duration::from_millis(2100)).await;
+
+    let began = tokio::time::Instant::now();
+    assert!(!tree.shutdown().await.is_clean());
+    assert_eq!(began.elapsed(), SECOND);
 }

@@ -37,6 +37,13 @@ impl CommandSender {
         WeakCommandSender(self.0.as_ref().map(Arc::downgrade).unwrap_or_default())
     }
 
+    /// Wakes the incarnation without a new command.
+    pub(super) fn wake(&self) {
+        if let Some(sender) = &self.0 {
+            sender.send_modify(|_| {});
+        }
+    }
+
     /// Sends a command, unless the same or a stronger one was already sent.
     pub(super) fn send(&self, command: ChildCommand) {
         if let Some(sender) = &self.0 {

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use treewarden_runtime::host::RestartGroup;
 use treewarden_runtime::{AddressState, Failure};
 
 use crate::driver::ChildSite;
@@ -54,6 +55,11 @@ impl ChildKind for SupervisorKind {
     /// Applies the state to every address in the subtree.
     fn mark(&mut self, state: AddressState) {
         self.cell.for_each_child(|entry| entry.mark(state));
+    }
+
+    fn join_restart_group(&mut self, group: RestartGroup) {
+        self.cell
+            .for_each_child(|entry| entry.kind.join_restart_group(group));
     }
 
     fn discard_queue(&mut self) {

@@ -10,14 +10,14 @@ use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::task::Poll;
 
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, watch};
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::host::{Life, Observer, thread_of};
+use treewarden_runtime::host::{Life, Observer, RestartGroup, thread_of};
 use treewarden_runtime::plumbing::log_drop_panic;
 use treewarden_runtime::{Dispatcher, ExitReason, Failure, Panic, System};
 
@@ -173,6 +173,7 @@ struct Readiness {
     is_permanent: bool,
     /// Notified when the last `TaskContext` is dropped.
     contexts_gone: Notify,
+    restart_group: Mutex<Option<RestartGroup>>,
 }
 
 /// The handle that all contexts share. Dropping it does not report readiness directly, because a
@@ -206,6 +207,8 @@ pub(crate) struct TaskKind {
     style: Style,
     restart: Restart,
     commands: CommandSender,
+    /// The state of the latest incarnation.
+    latest: Weak<Readiness>,
     turns: Turns,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
 }
@@ -218,6 +221,7 @@ impl TaskKind {
             style,
             restart: Restart::Permanent,
             commands: CommandSender::default(),
+            latest: Weak::new(),
             turns: Turns::default(),
             last_exit: Arc::default(),
         }
@@ -269,7 +273,9 @@ impl ChildKind for TaskKind {
             is_finished: AtomicBool::new(self.style == Style::Future),
             is_permanent: self.restart == Restart::Permanent,
             contexts_gone: Notify::new(),
+            restart_group: Mutex::new(None),
         });
+        self.latest = Arc::downgrade(&readiness);
         let mut context = TaskContext {
             commands: commands.clone(),
             readiness: Arc::new(ContextReadiness(readiness.clone())),
@@ -328,6 +334,17 @@ impl ChildKind for TaskKind {
     fn release(&mut self) {
         self.child
             .release(&mut self.factory, Arc::new(Mutex::new(|_| never_started())));
+    }
+
+    fn join_restart_group(&mut self, group: RestartGroup) {
+        let Some(latest) = self.latest.upgrade() else {
+            return;
+        };
+        {
+            let mut current = latest.restart_group.locked();
+            *current = Some(group.or_outer(*current));
+        }
+        self.commands.wake();
     }
 
     fn may_have_work(&self) -> bool {
@@ -419,12 +436,22 @@ async fn run(
     };
     let mut contexts_live = true;
 
+    // The group applies only from the stop on. Until then, a loop would keep retrying its failed asks.
+    let latest_command = commands.clone();
+    let restart_group = || {
+        let group = *readiness.restart_group.locked();
+        group.filter(|_| *latest_command.borrow() != ChildCommand::Run)
+    };
+
     // The result is `None` if a command ends the future before it completes.
     let result = loop {
+        let mut running = std::pin::pin!(poll_caught(&mut future));
+        let running =
+            poll_fn(|cx| RestartGroup::enter(restart_group(), || running.as_mut().poll(cx)));
         tokio::select! {
             biased;
             _ = commands.wait_for(|command| *command >= dropped_at) => break None,
-            result = poll_caught(&mut future) => break Some(result),
+            result = running => break Some(result),
             // A task that has dropped all its contexts cannot call `ready`, so it counts as ready.
             // This branch runs only after a poll that left the future pending, so a future that
             // drops its context by failing is not reported as ready.

@@ -42,6 +42,8 @@ pub(crate) enum DrainCommand {
     StopConnections { child: ChildKey, call: CallId },
     /// Let this child accept messages after its drain, because the supervisor will be restarted.
     AwaitRestart { child: ChildKey },
+    /// Keep this child from waiting for the others that have joined and exited, until its next start.
+    JoinRestartGroup { child: ChildKey },
     /// Record that the supervisor stops while this child is waiting for its restart.
     CancelRestart { child: ChildKey },
     /// Record that this child has left its queue to a next incarnation that will not start.

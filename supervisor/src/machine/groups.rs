@@ -29,6 +29,7 @@ impl<H, R: Reason> Machine<H, R> {
 
         if is_new_failure {
             self.include_stopped(origin, now);
+            self.join_restart_group_from(self.first_in_group(origin));
         }
         let then = match then {
             AfterGroupStop::Start if !is_new_failure => AfterGroupStop::Resume,
@@ -102,6 +103,15 @@ impl<H, R: Reason> Machine<H, R> {
             } else {
                 |spec| spec.queue_on_group_restart
             };
+
+            // The child, or one of its descendants, may have started since the failure.
+            if self
+                .children
+                .get(key)
+                .is_some_and(|child| child.status().is_live())
+            {
+                self.join_restart_group(key);
+            }
 
             // If the child has to be awaited, its exit resumes this loop.
             match self.stop(key, self.restart_in_group(key), now) {

@@ -1,10 +1,14 @@
 //! Tracks whether this supervisor and each child will be restarted, so that callers do not wait for
 //! a child that is gone permanently.
 //!
-//! During a supervisor's shutdown, running children may be waiting for a reply or for mailbox
+//! During a supervisor's shutdown, callers may be waiting for a reply or for mailbox
 //! capacity from a stopped sibling. If the supervisor's next incarnation will restart that sibling,
-//! they should keep waiting. Otherwise the sibling's address is marked as stopped immediately, so
-//! that they get an error now instead of at a deadline.
+//! outside callers keep waiting. Otherwise the sibling's address is marked as stopped immediately, so
+//! that all callers get an error now instead of at a deadline.
+//!
+//! A child must not wait for a restart that follows its own stop, because the two would deadlock.
+//! The children that stop before a restart therefore join a *restart group* with the exited ones.
+//! The runtime ends the waits of a member for another member that has exited.
 //!
 //! This information is expressed as a restart type. Until a stop is commanded, it is the type in
 //! the specification. With a stop command, *permanent* means that another incarnation follows, and
@@ -14,7 +18,7 @@ use super::draining::DrainCommand;
 use super::supervisor::Activity;
 use super::{
     ChildKey, ChildRole, Command, Escalation, ExitCause, ExitClass, Machine, Mark, Reason, Restart,
-    RestartDecision, Status,
+    RestartDecision, Status, Strategy,
 };
 
 impl<H, R: Reason> Machine<H, R> {
@@ -45,6 +49,12 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Returns whether this child will be restarted after the supervisor exits with this cause.
     fn will_restart(&self, key: ChildKey, cause: &ExitCause<R>) -> bool {
+        let is_specified = self.children.get(key).is_some_and(|c| c.is_specified);
+        self.is_restarted_after(cause) && is_specified && !self.is_held(key)
+    }
+
+    /// Returns whether the supervisor will be restarted after it exits with this cause.
+    fn is_restarted_after(&self, cause: &ExitCause<R>) -> bool {
         let class = match cause {
             ExitCause::Shutdown | ExitCause::AutoShutdown { .. } => ExitClass::Shutdown,
             ExitCause::Killed => ExitClass::Killed,
@@ -56,10 +66,7 @@ impl<H, R: Reason> Machine<H, R> {
                 Escalation::Shutdown => ExitClass::Shutdown,
             },
         };
-        let is_specified = |key| self.children.get(key).is_some_and(|c| c.is_specified);
         self.own_restart.decide(class) == RestartDecision::Restart
-            && is_specified(key)
-            && !self.is_held(key)
     }
 
     /// Returns the restart type for a child that stops because the supervisor exits.
@@ -97,8 +104,10 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// At the start of a shutdown, closes the addresses of children that are not running and will
-    /// not be restarted. This includes children with a pending restart or an unhandled exit.
+    /// not be restarted. This includes children with a pending restart or an unhandled exit. If the
+    /// supervisor will be restarted, its children also join the restart group.
     pub(super) fn close_addresses_without_instance(&mut self, cause: &ExitCause<R>) {
+        self.join_all_before_own_restart(cause);
         if self.children.all_run() {
             return;
         }
@@ -110,6 +119,46 @@ impl<H, R: Reason> Machine<H, R> {
                 self.close_address(key);
             }
         }
+    }
+
+    /// Puts all children into the restart group, if they stop for a restart of the supervisor.
+    fn join_all_before_own_restart(&mut self, cause: &ExitCause<R>) {
+        // A kill ends all waits. Dynamic children may be very many, and are rarely restarted.
+        if matches!(cause, ExitCause::Killed) || self.flags.strategy == Strategy::Dynamic {
+            return;
+        }
+        if self.is_restarted_after(cause) {
+            self.join_restart_group_from(self.children.first());
+        }
+    }
+
+    /// Puts `first` and all later children into the restart group.
+    pub(super) fn join_restart_group_from(&mut self, first: Option<ChildKey>) {
+        let mut next = first;
+        while let Some(key) = next {
+            next = self.children.later(key);
+            self.join_restart_group(key);
+        }
+    }
+
+    /// Puts a child that has just exited into the restart group, if its exit is handled only after a
+    /// stop in progress. The child of that stop joins too.
+    pub(super) fn join_stop_in_progress(&mut self, exited: ChildKey) {
+        let (Activity::StopGroup { stopping, .. }
+        | Activity::TerminateForCall {
+            child: stopping, ..
+        }) = self.activity
+        else {
+            return;
+        };
+        if !self.dependencies_to_restart().contains(&exited) {
+            self.join_restart_group(exited);
+            self.join_restart_group(stopping);
+        }
+    }
+
+    pub(super) fn join_restart_group(&mut self, child: ChildKey) {
+        self.command_drain(DrainCommand::JoinRestartGroup { child });
     }
 
     pub(super) fn close_address(&mut self, child: ChildKey) {

@@ -92,6 +92,14 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Records that the incarnation after `generation` continues the child's stop. The status and the
+    /// deadline of that stop do not change.
+    pub(crate) fn pass_stop_to_successor(&mut self, key: ChildKey, generation: u64) {
+        if let Some(child) = self.visit(key) {
+            child.generation = generation + 1;
+        }
+    }
+
     /// Returns whether the child has failed, and the supervisor has not handled that yet.
     pub(super) fn has_unhandled_failure(&self, key: ChildKey) -> bool {
         self.children.get(key).is_some_and(|child| {

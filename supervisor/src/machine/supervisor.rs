@@ -683,6 +683,7 @@ impl<H, R: Reason> Machine<H, R> {
                     child.ended_with = Some(reason);
                 }
                 self.close_address_if_last(key);
+                self.join_stop_in_progress(key);
                 self.inbox.push_back(Message::Exit {
                     child: key,
                     generation,

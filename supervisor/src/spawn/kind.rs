@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, Weak};
 use futures_util::FutureExt;
 use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::host::RestartGroup;
 use treewarden_runtime::plumbing::{Owner, contain, when_unlocked};
 use treewarden_runtime::{AddressState, ExitReason, Failure};
 
@@ -264,6 +265,12 @@ impl ChildKind for SpawnedKind {
     fn kill(&mut self) {
         if let Some(task) = &mut self.task {
             task.kill();
+        }
+    }
+
+    fn join_restart_group(&mut self, group: RestartGroup) {
+        if let Some(task) = &mut self.task {
+            task.join_restart_group(group);
         }
     }
 

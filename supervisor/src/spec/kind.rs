@@ -10,7 +10,7 @@ use std::fmt;
 use std::panic::Location;
 use std::sync::Arc;
 
-use treewarden_runtime::host::{HostHandle, Observer};
+use treewarden_runtime::host::{HostHandle, Observer, RestartGroup};
 use treewarden_runtime::plumbing::Contained;
 use treewarden_runtime::{
     ActorRef, AddressState, Dispatcher, HandlerBudget, LookupError, Mailbox, NodeReading, System,
@@ -199,6 +199,14 @@ pub trait ChildKind: Send + 'static {
     #[doc(hidden)]
     fn host(&self) -> Option<HostHandle> {
         None
+    }
+
+    /// Makes the child a member of `group` until its next start.
+    #[doc(hidden)]
+    fn join_restart_group(&mut self, group: RestartGroup) {
+        if let Some(host) = self.host() {
+            host.join_restart_group(group);
+        }
     }
 
     /// Returns the shared state of a spawned future.

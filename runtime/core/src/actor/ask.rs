@@ -17,7 +17,7 @@ use crate::{
     actor::{
         cell::Cell,
         deadline::Deadline,
-        deadlock::{self, Question, Registration, Wait},
+        deadlock::{self, ExitWatch, Question, Registration, Wait},
         reference::ActorRef,
     },
     mailbox::{Joined, MessageHeader, Rejected, Stop, WaitKey},
@@ -40,6 +40,10 @@ use crate::{
 /// Actors that ask each other in their handlers wait forever. Such a cycle is logged as a warning
 /// within ten seconds, and snapshots show it below each of its actors. An asked actor may tell the
 /// asker before it replies: a full mailbox then accepts those messages beyond its capacity.
+///
+/// An ask waits through a restart of its target, unless the supervisor must stop the asker before
+/// that restart. It then fails with [`AskError::Dead`], or with [`AskError::Timeout`] if the request
+/// is already queued and may still be handled.
 ///
 /// Cancel safety: if you drop the future before the request is queued, the request is withdrawn. If
 /// you drop it later, the request is still handled, and its answer discarded and counted
@@ -66,6 +70,8 @@ struct More {
     timer: Option<Deadline>,
     /// The deadlock detector's entry for the current wait, which is for capacity or for the reply.
     registration: Option<Box<Registration>>,
+    /// Set while an asker that is being stopped for a restart waits.
+    exit_watch: Option<Box<ExitWatch>>,
     /// The error of an ask that has failed at once, and yields before it returns the error.
     failure: Option<AskError>,
 }
@@ -220,6 +226,9 @@ where
                 cell.join_idle_list();
             }
         }
+        if deadlock::blocks_restart_of(&cell.core) {
+            return Err(AskError::Dead);
+        }
 
         let (reply, answer) = Reply::channel(cx.waker().clone());
         // `more` holds the rarely used options. A plain ask that inherits no context needs none.
@@ -329,6 +338,10 @@ where
     #[inline]
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         self.poll_with(cx, |this, cx| {
+            if scope::restart_group().is_some() && this.blocks_restart(cx) {
+                // The target may have replied just before its exit.
+                return this.poll_with(cx, |this, _| Poll::Ready(Err(this.yield_to_restart())));
+            }
             if scope::is_probed() {
                 answer_probe(&this.target.cell, &mut this.more, type_name::<F>(), cx);
             }
@@ -402,6 +415,23 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
         };
         let timer = timer.get_or_insert_with(|| Deadline::new(*deadline));
         timer.poll(*deadline, cx).map(|()| self.time_out())
+    }
+
+    /// Returns whether the target has exited, and its restart waits for the asker.
+    #[cold]
+    fn blocks_restart(&mut self, cx: &Context<'_>) -> bool {
+        let more = self.more.get_or_insert_default();
+        ExitWatch::poll(&mut more.exit_watch, self.target.cell.clone(), cx.waker())
+    }
+
+    /// Ends an ask that blocks the restart of its target, and returns the error.
+    #[cold]
+    fn yield_to_restart(&mut self) -> AskError {
+        match self.give_up() {
+            Some(()) => AskError::Dead,
+            // The request stays queued for the next incarnation, so a retry is not safe.
+            None => AskError::Timeout,
+        }
     }
 
     /// Ends the ask at its deadline, and returns the error.

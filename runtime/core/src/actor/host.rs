@@ -19,7 +19,7 @@
 
 use std::{any::Any, fmt, panic::Location, sync::Arc};
 
-pub use crate::actor::cell::thread::thread_of;
+pub use crate::actor::{cell::thread::thread_of, deadlock::RestartGroup};
 
 use crate::{
     actor::{
@@ -185,6 +185,20 @@ impl HostHandle {
         self.target.is_renewal_deferred()
     }
 
+    /// Starts the next incarnation only to drain, if [`stop`](Self::stop) has asked for a drain after
+    /// the last one had ended for a renewal. Call it after [`Life::Exited`].
+    ///
+    /// Returns `false`, and starts nothing, in any other case or if no message is left.
+    pub fn start_missed_drain(&self) -> bool {
+        self.target.start_missed_drain()
+    }
+
+    /// Makes the address a member of `group` until its next start. A member does not wait for
+    /// another member that has exited.
+    pub fn join_restart_group(&self, group: RestartGroup) {
+        self.target.join_restart_group(group);
+    }
+
     /// Kills the incarnation at its next await point, even during its start or cleanup.
     pub fn kill(&self) {
         self.target.kill();
@@ -277,6 +291,8 @@ pub(crate) trait Hosted: Send + Sync {
     fn stop(&self, drain: bool);
     fn renew(&self);
     fn is_renewal_deferred(&self) -> bool;
+    fn start_missed_drain(&self) -> bool;
+    fn join_restart_group(&self, group: RestartGroup);
     fn kill(&self);
     fn inject(&self, is_on: bool);
     fn mark(&self, state: AddressState);
@@ -323,6 +339,8 @@ impl<M: Send + 'static> Hosted for Cell<M> {
             self.core.send_command(command::SHUTDOWN);
         }
         self.have_commands_read();
+        // The request may have cancelled the start that follows a renewal.
+        self.core.wake_restart_group();
     }
 
     fn renew(&self) {
@@ -333,8 +351,36 @@ impl<M: Send + 'static> Hosted for Cell<M> {
         self.core.is_renewal_deferred()
     }
 
+    fn start_missed_drain(&self) -> bool {
+        let has_messages =
+            || !self.queue.is_empty() || self.has_stashed() || self.core.is_drain_held();
+        if !self.core.has_missed_drain() || !has_messages() {
+            return false;
+        }
+
+        // Unlike a plain start, this keeps the drain and the stop, so the mailbox stays closed.
+        self.core
+            .take_commands(command::RENEW | command::DEFERRED | command::RENEWED);
+        self.command(command::TELL_RESTARTING | command::START);
+        true
+    }
+
+    fn join_restart_group(&self, group: RestartGroup) {
+        if !self.core.join_restart_group(group) {
+            return;
+        }
+
+        // The pending waits of this actor, and those for it, must be checked again.
+        self.have_commands_read();
+        if let Some(tasks) = self.core.running_tasks() {
+            tasks.probe();
+        }
+        self.core.wake_restart_group();
+    }
+
     fn kill(&self) {
         self.command(command::KILL);
+        self.core.wake_restart_group();
     }
 
     fn inject(&self, is_on: bool) {

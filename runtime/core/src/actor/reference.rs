@@ -372,6 +372,14 @@ impl<M> ActorRef<M> {
         self.cell.core.is_handling() && self.state() == AddressState::Running
     }
 
+    /// Returns whether the actor has exited for recycling, and accepts messages for its next
+    /// incarnation. The routers of other crates need it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_recycled(&self) -> bool {
+        self.cell.core.is_recycled() && !self.cell.queue.is_closed()
+    }
+
     /// Returns whether stashed messages or task results wait outside the mailbox.
     #[doc(hidden)]
     #[must_use]

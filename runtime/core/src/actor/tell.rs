@@ -18,7 +18,7 @@ use std::{
 use crate::{
     actor::{
         cell::Cell,
-        deadlock::{self, Registration},
+        deadlock::{self, ExitWatch, Registration},
     },
     mailbox::{Joined, Rejected, WaitKey},
     message::{coop, envelope::Envelope, error::TellError, scope},
@@ -120,7 +120,7 @@ enum Stage<M> {
     Rejected(TellError<M>),
     /// The message is in the wait list, and the future has not been polled yet.
     Unpolled(WaitKey),
-    Waiting(WaitKey, Option<Box<Registration>>),
+    Waiting(WaitKey, Option<Box<Registration>>, Option<Box<ExitWatch>>),
 }
 
 impl<M> Unpin for Tell<'_, M> {}
@@ -219,7 +219,7 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         mut stage: Box<Stage<M>>,
         cx: &mut Context<'_>,
     ) -> Poll<Result<(), TellError<M>>> {
-        let waiting = match *stage {
+        let mut waiting = match *stage {
             // Count rejections against the budget, because the caller may retry in a loop.
             Stage::Rejected(_) if coop::spend(1) && coop::must_yield() => {
                 *self.stage = Some(stage);
@@ -232,10 +232,10 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
                 Poll::Pending if self.is_to_myself() => return self.end_own_wait(&key, cx),
                 Poll::Pending => {
                     let registration = deadlock::begin_capacity_wait(self.cell, &key, cx.waker());
-                    Stage::Waiting(key, registration)
+                    Stage::Waiting(key, registration, None)
                 }
             },
-            Stage::Waiting(key, mut registration) => match self.poll_wait(&key, cx) {
+            Stage::Waiting(key, mut registration, exit_watch) => match self.poll_wait(&key, cx) {
                 Poll::Ready(told) => return Poll::Ready(told),
                 Poll::Pending if self.is_to_myself() => return self.end_own_wait(&key, cx),
                 Poll::Pending => {
@@ -245,11 +245,23 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
                         Poll::Ready(Err(rejected)) => {
                             return Poll::Ready(Err(cell.tell_error(rejected)));
                         }
-                        Poll::Pending => Stage::Waiting(key, registration),
+                        Poll::Pending => Stage::Waiting(key, registration, exit_watch),
                     }
                 }
             },
         };
+
+        // No capacity becomes free if the receiver's restart waits for this sender.
+        if scope::restart_group().is_some()
+            && let Stage::Waiting(key, _, exit_watch) = &mut waiting
+            && ExitWatch::poll(exit_watch, self.cell.clone(), cx.waker())
+        {
+            let Err(rejected) = deadlock::overdraw(self.cell, key) else {
+                return Poll::Ready(Ok(()));
+            };
+            *stage = Stage::Rejected(self.cell.tell_error(rejected));
+            return self.poll_slow(stage, cx);
+        }
 
         // The message is in the wait list. The box is reused for the key.
         *stage = waiting;
@@ -270,7 +282,7 @@ impl<M> Tell<'_, M> {
     fn take_back(&mut self) -> Option<M> {
         match *self.stage.take()? {
             Stage::Rejected(error) => Some(error.into_message()),
-            Stage::Unpolled(key) | Stage::Waiting(key, _) => {
+            Stage::Unpolled(key) | Stage::Waiting(key, ..) => {
                 let envelope = self.cell.queue.cancel_wait(&key)?;
                 Some(envelope.message)
             }

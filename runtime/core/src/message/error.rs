@@ -92,9 +92,11 @@ pub enum AskError {
     /// The deadline passed while the request waited in the mailbox, or for mailbox capacity. It was
     /// dropped and not handled.
     Expired,
-    /// The deadline passed before an answer came. The request may have been handled.
+    /// The deadline passed before an answer came, or the actor has exited and restarts only after
+    /// the asker has stopped. The request may have been handled, or may still be.
     Timeout,
-    /// The address is stopped or gone. The request was not handled.
+    /// The address is stopped or gone, or restarts only after the asker has stopped. The request was
+    /// not handled.
     Dead,
     /// The request was in the mailbox when the actor crashed or its group was restarted, and was
     /// discarded. It was not handled.

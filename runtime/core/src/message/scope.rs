@@ -20,7 +20,7 @@ use treewarden_base::local::LocalExt;
 
 use crate::base::lifo;
 use crate::{
-    actor::{cell::Core, watchdog::WatchEntry},
+    actor::{cell::Core, deadlock::RestartGroup, watchdog::WatchEntry},
     failure::panics::contain,
     message::{coop, envelope::MessageContext, error::AskError},
 };
@@ -42,6 +42,8 @@ thread_local! {
     /// crash and not as forgotten.
     static INTERRUPTED: Cell<bool> = const { Cell::new(false) };
     static PROBE: Cell<Probe> = const { Cell::new(Probe::No) };
+    /// The group of the child that is being polled, if its supervisor stops it for a restart.
+    static RESTART_GROUP: Cell<Option<RestartGroup>> = const { Cell::new(None) };
     /// The address of the cell whose guest is being polled.
     static HOST: Cell<usize> = const { Cell::new(0) };
     /// The task of an actor that is being polled.
@@ -189,6 +191,22 @@ pub(crate) fn inherited() -> Option<Arc<MessageContext>> {
 pub(crate) fn begin_probe(probe: Probe) {
     PROBE.store(probe);
     defer(|_| PROBE.store(Probe::No));
+}
+
+/// Makes the waits of the actor's current poll count as those of a member of `group`.
+#[cold]
+pub(crate) fn begin_restart_group(group: RestartGroup) {
+    RESTART_GROUP.store(Some(group));
+    defer(|_| RESTART_GROUP.store(None));
+}
+
+pub(crate) fn replace_restart_group(group: Option<RestartGroup>) -> Option<RestartGroup> {
+    RESTART_GROUP.swap(group)
+}
+
+#[inline]
+pub(crate) fn restart_group() -> Option<RestartGroup> {
+    RESTART_GROUP.load()
 }
 
 /// Calls `run`, whose waits count as those of `task`.

@@ -3,7 +3,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use treewarden_runtime::host::{Life, Observer};
+use treewarden_runtime::host::{Life, Observer, RestartGroup};
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{AddressState, ExitReason, Failure, NodeReading, Panic};
 
@@ -116,6 +116,9 @@ impl Core {
                     entry.mark(AddressState::Restarting);
                 }
             }),
+            DrainCommand::JoinRestartGroup { child } => self.with(child, |entry| {
+                entry.kind.join_restart_group(RestartGroup::of(&cell.path));
+            }),
             DrainCommand::StopWork => {
                 // The tokens come first, because they decide whether the work gets its time.
                 cell.cancel_tokens();
@@ -189,6 +192,20 @@ impl Core {
             }
         });
         self.confirm_start_of_spawned(cell, child, generation);
+    }
+
+    /// Continues the stop of an actor in its next incarnation, if the one that has exited for
+    /// recycling has missed its drain. Returns whether it did, in which case the exit does not count.
+    pub(super) fn start_missed_drain(&mut self, key: ChildKey, generation: u64) -> bool {
+        let child = self.machine.child(key).map(|child| child.handle());
+        let host = child
+            .filter(|entry| entry.drains)
+            .and_then(|entry| entry.kind.host());
+        let is_started = host.is_some_and(|host| host.start_missed_drain());
+        if is_started {
+            self.machine.pass_stop_to_successor(key, generation);
+        }
+        is_started
     }
 
     /// Exchanges what a subtree and the recycling of an actor must know before a start.

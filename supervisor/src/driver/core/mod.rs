@@ -570,6 +570,10 @@ impl Core {
                 reason,
                 suspect,
             } => {
+                if self.start_missed_drain(child, generation) {
+                    return None;
+                }
+
                 // A child may react to the end of the program before its supervisor does. The
                 // machine must know that before it handles the exit, or it would restart the child.
                 if reason.is_orderly() && crate::program::ends() {

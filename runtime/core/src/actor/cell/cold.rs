@@ -29,8 +29,10 @@ use super::{Core, command};
 use crate::actor::intake;
 use crate::{
     actor::{
+        deadlock::RestartGroup,
         host::{Life, Observer},
         monitor::{MonitorEvent, Watcher},
+        reference::AddressState,
         tasks::Tasks,
         timer::Timers,
     },
@@ -84,6 +86,8 @@ struct ColderState {
     /// A pending failure request: the incarnation number and the failure.
     failure: Option<(u64, Failure)>,
     deadlock: Option<Box<Deadlock>>,
+    /// It applies only while [`command::IN_RESTART_GROUP`] is set.
+    restart_group: Option<RestartGroup>,
 }
 
 /// The last deadlock in which a handler's message was refused.
@@ -281,6 +285,59 @@ impl Core {
     pub(crate) fn note_deadlock(&self, cycle: String) {
         let handled = self.handled();
         self.make_cold().colder().deadlock = Some(Box::new(Deadlock { handled, cycle }));
+    }
+
+    /// Returns the restart group that the address has joined since its last start.
+    #[inline]
+    pub(crate) fn restart_group(&self) -> Option<RestartGroup> {
+        if self.commands() & command::IN_RESTART_GROUP == 0 {
+            return None;
+        }
+        self.cold()?.colder.as_ref()?.restart_group
+    }
+
+    /// Joins a restart group until the next start, and returns whether the group has changed.
+    pub(crate) fn join_restart_group(&self, group: RestartGroup) -> bool {
+        let current = self.restart_group();
+        let joined = Some(group.or_outer(current));
+        self.make_cold().colder().restart_group = joined;
+        self.send_command(command::IN_RESTART_GROUP);
+        joined != current
+    }
+
+    /// Returns whether the actor has exited, and starts again only after `group` has stopped.
+    #[cold]
+    pub(crate) fn awaits_restart_of(&self, group: RestartGroup) -> bool {
+        // A start that was requested earlier, or that completes a renewal, waits for nothing.
+        self.restart_group() == Some(group)
+            && matches!(
+                self.state(),
+                AddressState::Running | AddressState::Restarting
+            )
+            && self.commands() & command::START == 0
+            && self.has_exited()
+            && !self.is_recycled()
+    }
+
+    /// Wakes the members of its restart group that have waited for this address since its exit.
+    pub(crate) fn wake_restart_group(&self) {
+        if self.restart_group().is_none() {
+            return;
+        }
+
+        // Between incarnations, these waits are the only resources. The check is under the lock,
+        // because the next incarnation may be starting.
+        let waits = {
+            let mut cold = self.make_cold();
+            let exit = cold.last_exit.as_ref();
+            if exit.is_none_or(|exit| exit.incarnation != self.incarnation()) {
+                return;
+            }
+            std::mem::take(&mut cold.colder().resources)
+        };
+        for (_, wait) in waits {
+            wait.end();
+        }
     }
 
     /// Adds the cycle to the failure of a handler that got a message back because of a deadlock.

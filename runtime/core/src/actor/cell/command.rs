@@ -8,6 +8,7 @@
 use std::sync::atomic::Ordering;
 
 use super::Core;
+use crate::failure::exit::ExitReason;
 
 /// Start the next incarnation.
 pub(crate) const START: u32 = 1;
@@ -73,12 +74,26 @@ pub(super) const TRACE: u32 = 1 << 18;
 /// With `DRAIN`: an [intake](crate::actor::intake) has not released the drain yet.
 pub(crate) const HELD: u32 = 1 << 19;
 
+/// A flag: the address is in a [restart group](crate::actor::deadlock::RestartGroup), which its cold
+/// state names.
+pub(super) const IN_RESTART_GROUP: u32 = 1 << 25;
+
 /// A flag, not a command: the run loop will read this word before it parks, so it needs no wake-up.
 const ATTENDS: u32 = 1 << 12;
 
 /// The commands that apply to one incarnation and end with it.
-pub(super) const OF_AN_INCARNATION: u32 =
-    STOP | OVERTAKES | SHUTDOWN | DRAIN | OUTLASTS | HELD | KILL | FAIL | FAILED | RENEW | DEFERRED;
+pub(super) const OF_AN_INCARNATION: u32 = STOP
+    | OVERTAKES
+    | SHUTDOWN
+    | DRAIN
+    | OUTLASTS
+    | HELD
+    | KILL
+    | FAIL
+    | FAILED
+    | RENEW
+    | DEFERRED
+    | IN_RESTART_GROUP;
 
 impl Core {
     /// Returns the pending requests.
@@ -111,6 +126,14 @@ impl Core {
         self.commands() & RENEWED != 0
     }
 
+    /// Returns whether the actor has exited for a renewal, and its next incarnation will continue.
+    pub(crate) fn is_recycled(&self) -> bool {
+        // After any other exit, the cleanup or the next start has failed.
+        self.is_renewed()
+            && matches!(self.last_exit(), Some(ExitReason::Shutdown))
+            && !self.is_ending()
+    }
+
     pub(crate) fn is_draining(&self) -> bool {
         self.commands() & DRAIN != 0
     }
@@ -139,6 +162,14 @@ impl Core {
         let _ = self
             .commands
             .fetch_update(Ordering::SeqCst, Ordering::SeqCst, start);
+    }
+
+    /// Returns whether a supervisor's drain has come too late for an incarnation that has exited for
+    /// a renewal, and nothing has cut that drain short.
+    pub(crate) fn has_missed_drain(&self) -> bool {
+        const MISSED: u32 = RENEWED | DRAIN | SHUTDOWN;
+        self.commands() & (MISSED | OVERTAKES | KILL) == MISSED
+            && matches!(self.last_exit(), Some(ExitReason::Shutdown))
     }
 
     /// Keeps a pending drain from the next incarnation, unless this one has ended for a renewal.

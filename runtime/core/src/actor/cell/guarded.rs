@@ -119,7 +119,8 @@ impl<F: Future> Code for Running<'_, F> {
 /// error that matches the outcome.
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<Ended<()>> {
-    if core.commands() & (command::KILL | command::PROBE | command::TRACE) != 0 {
+    const RARE: u32 = command::KILL | command::PROBE | command::TRACE | command::IN_RESTART_GROUP;
+    if core.commands() & RARE != 0 {
         crate::base::cold_path();
         if core.commands() & command::KILL != 0 {
             // The future is dropped first, so that the replies that it owns are settled too.
@@ -127,14 +128,7 @@ fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<End
             settle(core, AskError::CrashedWhileHandling);
             return Poll::Ready(ended);
         }
-        // The pending waits of this poll register with the deadlock detector.
-        scope::begin_probe(match core.take_commands(command::PROBE) {
-            0 => scope::Probe::Register,
-            _ => {
-                core.system.deadlock_detector().start_checker();
-                scope::Probe::Chase
-            }
-        });
+        prepare_waits(core);
     }
 
     let (ended, error) = match panics::contain(|| code.poll(cx)) {
@@ -160,6 +154,21 @@ fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<End
         settle(core, error);
     }
     Poll::Ready(ended)
+}
+
+/// Lets the pending waits of this poll take part in the detection of deadlocks.
+#[cold]
+fn prepare_waits(core: &Core) {
+    if let Some(group) = core.restart_group() {
+        scope::begin_restart_group(group);
+    }
+
+    if core.take_commands(command::PROBE) != 0 {
+        core.system.deadlock_detector().start_checker();
+        scope::begin_probe(scope::Probe::Chase);
+    } else if core.is_traced() {
+        scope::begin_probe(scope::Probe::Register);
+    }
 }
 
 /// Settles unanswered replies and runs deferred work at the end of a poll.

@@ -17,10 +17,13 @@
 //! A cycle without a wait for capacity is only reported. No ask is failed, because a timeout or
 //! another branch of a `select!` may still end it.
 //!
+//! A cycle through a supervisor needs no search; see [`restart`].
+//!
 //! The lock of the graph is taken before that of a mailbox. Nothing is woken or logged under it.
 
 mod cycle;
 mod graph;
+mod restart;
 mod stuck;
 mod waits;
 
@@ -30,8 +33,10 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-pub(crate) use self::waits::{
-    Question, Registration, Wait, begin_capacity_wait, poll_capacity_wait,
+pub use self::restart::RestartGroup;
+pub(crate) use self::{
+    restart::{ExitWatch, blocks_restart_of},
+    waits::{Question, Registration, Wait, begin_capacity_wait, overdraw, poll_capacity_wait},
 };
 use crate::{
     actor::cell::{Cell, Core, command},

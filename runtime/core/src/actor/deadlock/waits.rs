@@ -408,15 +408,21 @@ pub(crate) fn poll_capacity_wait<M: Send + 'static>(
         return Poll::Pending;
     };
 
-    // The consumer may have served the sender in the meantime.
-    let Some(envelope) = cell.queue.cancel_wait(key) else {
-        return Poll::Ready(Ok(()));
-    };
-    let result = cell.queue.overdraw(envelope);
+    let result = overdraw(cell, key);
     if let Err(Rejected::Full(_)) = result {
         registration.note_refusal(&cycle);
     }
     Poll::Ready(result)
+}
+
+/// Ends the wait at `key`: its message is queued as an overdraft, or is returned.
+#[cold]
+pub(crate) fn overdraw<M>(cell: &Cell<M>, key: &WaitKey) -> Result<(), Rejected<Envelope<M>>> {
+    match cell.queue.cancel_wait(key) {
+        Some(envelope) => cell.queue.overdraw(envelope),
+        // The consumer has served the sender in the meantime.
+        None => Ok(()),
+    }
 }
 
 fn report_capacity_wait(

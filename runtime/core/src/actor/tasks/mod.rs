@@ -32,7 +32,7 @@ use treewarden_base::env::{self, thread::spawn_blocking};
 use self::counter::Entered;
 pub(crate) use self::counter::Tasks;
 use crate::{
-    actor::{Actor, cell::Cell, context::Context, tasks::owned::OwnedTask},
+    actor::{Actor, cell::Cell, context::Context, deadlock::RestartGroup, tasks::owned::OwnedTask},
     failure::{
         Failure,
         exit::Panic,
@@ -232,7 +232,9 @@ impl<A: Actor> Context<A> {
                 let mut probed = pin!(tasks.probed());
                 poll_fn(|cx| {
                     let probe = tasks.poll_probe(&running.cell.core, probed.as_mut(), cx);
-                    scope::in_task(waiter, probe, || output.as_mut().poll(cx))
+                    RestartGroup::enter(running.cell.core.restart_group(), || {
+                        scope::in_task(waiter, probe, || output.as_mut().poll(cx))
+                    })
                 })
                 .await
             };

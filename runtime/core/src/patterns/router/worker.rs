@@ -15,7 +15,6 @@ use crate::{
         withdrawal::DirectTell,
     },
     base::hash::hash_of,
-    failure::exit::ExitReason,
     message::{
         error::{AskError, TellError},
         reply::Reply,
@@ -86,12 +85,7 @@ impl<M: Send + 'static> Target for Worker<M> {
     }
 
     fn is_recycled(&self) -> bool {
-        let cell = &self.reference.cell;
-        // After any other exit, the cleanup or the next start has failed.
-        cell.core.is_renewed()
-            && matches!(cell.core.last_exit(), Some(ExitReason::Shutdown))
-            && !cell.queue.is_closed()
-            && !cell.core.is_ending()
+        self.reference.is_recycled()
     }
 
     fn is_current(&self) -> bool {
