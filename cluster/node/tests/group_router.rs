@@ -14,6 +14,7 @@ use treewarden_cluster::{
 use treewarden_runtime::{
     Actor, ActorRef, AskError, Context, Ejection, Failure, Mailbox, PeakEwma, Recipient, Reply,
     Routing, SpawnOptions, System,
+    host::{HostSpec, Life, Observer},
 };
 use treewarden_test_node as test_node;
 
@@ -526,4 +527,41 @@ async fn a_member_that_gathers_from_its_own_group_is_not_asked_itself() {
         "{answer}"
     );
     drop(b);
+}
+
+/// Passes the lifecycle events of a hosted address to the test.
+struct Lives(tokio::sync::mpsc::UnboundedSender<Life>);
+
+impl Observer for Lives {
+    fn on_life(&self, life: Life) {
+        let _ = self.0.send(life);
+    }
+}
+
+#[tokio::test]
+async fn recycled_local_member_keeps_its_keys_and_gets_broadcasts() {
+    let (node, _other) = start("a", "", &[]).await;
+    let (sender, mut lives) = tokio::sync::mpsc::unbounded_channel();
+    let factory = |_| async { Ok(Some(Worker::new("recycled"))) };
+    let spec = HostSpec::new("/recycled");
+    let hosted = node.system().host(spec, factory, Arc::new(Lives(sender)));
+    let (worker, host) = hosted.unwrap();
+    host.start();
+    assert!(matches!(lives.recv().await, Some(Life::Started { .. })));
+    node.groups().join("workers", &worker).unwrap();
+    until(&node, 2).await;
+
+    let router = node.groups().router::<Work>("workers", Routing::RoundRobin);
+    let mut key = 0_u64;
+    while router.request_by(&key, Work::Who).await.unwrap() != "recycled" {
+        key += 1;
+    }
+    host.renew();
+    assert!(matches!(lives.recv().await, Some(Life::Exited { .. })));
+
+    assert_eq!(who(&router, 4).await, ["a"]);
+    router.tell_by(&key, Note(1).into()).await.unwrap();
+    assert_eq!(router.broadcast(Note(2).into()).await.missed, 0);
+    host.start();
+    assert_eq!(worker.ask(Work::Notes).await, Ok(vec![1, 2]));
 }
