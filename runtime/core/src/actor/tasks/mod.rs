@@ -16,6 +16,9 @@
 
 mod counter;
 pub(crate) mod owned;
+#[cfg(test)]
+mod tests;
+mod with_guard;
 
 use std::{
     future::{Future, poll_fn},
@@ -29,8 +32,8 @@ use pin_project_lite::pin_project;
 use tokio::{runtime::Handle, sync::oneshot};
 use treewarden_base::env::{self, thread::spawn_blocking};
 
-use self::counter::Entered;
 pub(crate) use self::counter::Tasks;
+use self::{counter::Entered, with_guard::WithGuard};
 use crate::{
     actor::{Actor, cell::Cell, context::Context, deadlock::RestartGroup, tasks::owned::OwnedTask},
     failure::{
@@ -141,12 +144,9 @@ impl<A: Actor> Context<A> {
         message: impl FnOnce(T) -> A::Msg + Send + 'static,
     ) {
         let place = self.free_place().await;
-        // Hold the slot while the work blocks, even if its task has been dropped.
-        let taken = place.clone();
         let waiter = place.tasks().next_waiter(self.cell.address());
         let context = self.message.as_ref().map(MessageContext::inherited_context);
-        let blocking = move || {
-            let _taken = taken;
+        let run = move || {
             if let Some(context) = &context {
                 scope::inherit(context);
             }
@@ -155,13 +155,19 @@ impl<A: Actor> Context<A> {
             scope::inherit_nothing();
             output
         };
+
+        // The other thread may have the work or its output after the task has been dropped, so it
+        // also holds the slot.
+        let run = WithGuard::new(run, place.clone());
+        let blocking = move || run.map(|run| run());
         let is_detached = self.cell.core.may_be_abandoned() && !env::is_simulated();
         let work = async move {
-            if is_detached {
+            let output = if is_detached {
                 on_detached_thread(Box::new(blocking)).await
             } else {
                 Blocking(spawn_blocking(blocking)).await
-            }
+            };
+            output.into_value()
         };
         self.start(place, work, |output| {
             output?.map(|output| Some(message(output)))
@@ -222,17 +228,14 @@ impl<A: Actor> Context<A> {
             owner,
         };
 
-        OwnedTask::spawn(&self.cell, |task| async move {
-            let running = running;
-            // Locals are dropped in reverse order, so the user's values are dropped before the task
-            // stops counting as running.
-            let done = done;
+        let cell = self.cell.clone();
+        let run = |task: Arc<OwnedTask>| async move {
             let output = {
                 let mut output = pin!(output);
                 let mut probed = pin!(tasks.probed());
                 poll_fn(|cx| {
-                    let probe = tasks.poll_probe(&running.cell.core, probed.as_mut(), cx);
-                    RestartGroup::enter(running.cell.core.restart_group(), || {
+                    let probe = tasks.poll_probe(&cell.core, probed.as_mut(), cx);
+                    RestartGroup::enter(cell.core.restart_group(), || {
                         scope::in_task(waiter, probe, || output.as_mut().poll(cx))
                     })
                 })
@@ -243,12 +246,13 @@ impl<A: Actor> Context<A> {
             let result = catch_unwind(AssertUnwindSafe(|| done.into_inner()(output)));
             match result.unwrap_or_else(|payload| Err(panics::describe(payload))) {
                 Ok(None) => {}
-                Ok(Some(message)) => running.cell.give_result(message, context, task),
-                Err(panic) => running
-                    .cell
-                    .fail_by_panic(task.incarnation(), "a task", &panic),
+                Ok(Some(message)) => cell.give_result(message, context, task),
+                Err(panic) => cell.fail_by_panic(task.incarnation(), "a task", &panic),
             }
-        });
+        };
+
+        // The task counts as running until the user's values are dropped.
+        OwnedTask::spawn(&self.cell, |task| WithGuard::new(run(task), running));
     }
 }
 

@@ -10,6 +10,7 @@ use std::{
 
 use tokio::task::AbortHandle;
 
+use super::with_guard::WithGuard;
 use crate::{
     actor::cell::{Cell, Resource},
     message::{envelope::Reservation, scope},
@@ -47,11 +48,7 @@ impl OwnedTask {
             cell: cell.clone(),
             task: task.clone(),
         };
-        let work = work(task.clone());
-        let work = async move {
-            let _owned = owned;
-            work.await;
-        };
+        let work = WithGuard::new(work(task.clone()), owned);
 
         // Each type of task takes hundreds of functions to compile, so a debug build boxes it.
         #[cfg(debug_assertions)]
