@@ -229,3 +229,27 @@ async fn child_does_not_wait_for_a_sibling_that_restarts_after_it() {
     sleep(10 * SECOND).await;
     assert_eq!(log.take(), "+user +database");
 }
+
+#[tokio::test(start_paused = true)]
+async fn slow_probe_does_not_make_a_first_failure_the_last() {
+    let server = Need::probe("server", || async {
+        sleep(3 * SECOND).await;
+        true
+    });
+    let backoff = Backoff::constant(SECOND).give_up_after(2 * SECOND);
+    let child = puppet("a", &Log::default()).backoff(backoff);
+    let tree = Supervisor::one_for_one("app")
+        .intensity(10, SECOND)
+        .child(child.waits_for(server))
+        .start(&system())
+        .await
+        .expect("it starts");
+    fail(&tree, "a").await;
+    assert!(timeout(5 * SECOND, tree.wait()).await.is_err());
+    assert_eq!(state_of(&tree, "a"), "running");
+
+    // The second failure comes after five seconds without a healthy run.
+    fail(&tree, "a").await;
+    let reason = timeout(5 * SECOND, tree.wait()).await;
+    assert!(matches!(reason, Ok(ExitReason::Escalated(_))));
+}

@@ -189,9 +189,13 @@ impl<H, R> Child<H, R> {
         self.record.as_ref().map_or(0, |record| record.in_a_row)
     }
 
-    /// Returns the time of the first of the consecutive failures.
-    pub(crate) fn failing_since(&self) -> Option<Duration> {
-        self.record.as_ref()?.failing_since
+    /// Returns the time from the first to the latest of the consecutive failures.
+    pub(crate) fn failing_for(&self) -> Duration {
+        let first = self.record.as_ref().and_then(|record| record.failing_since);
+        match (first, self.failures().last()) {
+            (Some(first), Some(latest)) => latest.at.saturating_sub(first),
+            _ => Duration::ZERO,
+        }
     }
 
     fn record(&mut self) -> &mut Record<R> {

@@ -72,7 +72,7 @@ impl<H, R: Reason> Machine<H, R> {
         let random = self.random.next_u64();
         let Some(child) = self.visit(key) else { return };
         let failures_in_a_row = child.failures_in_a_row();
-        let failing_for = now.saturating_sub(child.failing_since().unwrap_or(now));
+        let failing_for = child.failing_for();
         let backoff = child.spec.backoff.clone();
         let most_in_a_row = backoff.as_ref().and_then(|backoff| backoff.max_consecutive);
         let longest = backoff.as_ref().and_then(|backoff| backoff.give_up_after);
