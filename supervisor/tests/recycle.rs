@@ -549,3 +549,52 @@ async fn drain_after_a_recycling_has_the_deadline_of_its_stop() {
     assert!(!tree.shutdown().await.is_clean());
     assert_eq!(began.elapsed(), SECOND);
 }
+
+/// Returns how many of three children are recycled for their memory, if the limit changes from 100
+/// to `bytes_max` while the first one exits. Their next incarnations hold no memory.
+async fn recycled_after_a_change_to(bytes_max: u64) -> usize {
+    let log = Log::default();
+    let bytes = Arc::new(AtomicU64::new(500));
+    let ids = ["a", "b", "c"];
+    let app = |bytes_max| {
+        Supervisor::one_for_one("app").children(ids.map(|id| {
+            let bytes = bytes.clone();
+            let measure = move || bytes.load(Ordering::SeqCst);
+            puppet(id, &log).recycle(Recycle::new().memory(bytes_max, measure))
+        }))
+    };
+    let tree = start(app(100)).await;
+    for id in ids {
+        let busy = Order::Busy(30 * SECOND);
+        actor(&tree, id).tell(busy).await.unwrap();
+    }
+
+    sleep(5 * SECOND).await;
+    bytes.store(0, Ordering::SeqCst);
+    tree.change(app(bytes_max)).await.unwrap();
+    sleep(100 * SECOND).await;
+    let is_recycled = |id: &&&str| actor(&tree, id).incarnation() > 1;
+    ids.iter().filter(is_recycled).count()
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_child_stays_due_only_under_the_same_limit() {
+    assert_eq!(recycled_after_a_change_to(100).await, 3);
+    assert_eq!(recycled_after_a_change_to(1_000_000).await, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn age_counts_from_the_end_of_a_slow_start() {
+    let child = Child::actor("a", |_| async {
+        sleep(12 * SECOND).await;
+        Ok(Slow)
+    });
+    let child = child.recycle(Recycle::new().age(10 * SECOND));
+    let tree = start(Supervisor::one_for_one("app").child(child)).await;
+    let mut events = tree.events();
+
+    let started = tokio::time::Instant::now();
+    let is_renewing = |report: &Report<_>| matches!(report, Report::Renewing { .. });
+    next(&mut events, is_renewing).await;
+    assert!((9 * SECOND..=10 * SECOND).contains(&started.elapsed()));
+}

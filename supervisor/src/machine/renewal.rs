@@ -74,6 +74,35 @@ struct Watched {
     /// measurement.
     handled_before: Option<u64>,
     is_due: Option<Due>,
+    /// The limits under which `is_due` was decided.
+    limits: Limits,
+}
+
+/// The limits of a policy, without the function that measures the memory.
+#[derive(Clone, Copy, Debug)]
+struct Limits {
+    age: Option<Duration>,
+    messages: Option<u64>,
+    bytes: Option<u64>,
+}
+
+impl Limits {
+    fn of(recycle: &Recycle) -> Self {
+        Limits {
+            age: recycle.age,
+            messages: recycle.messages,
+            bytes: recycle.memory.as_ref().map(|(bytes_max, _)| *bytes_max),
+        }
+    }
+
+    /// Returns whether both have the same limit for this cause.
+    fn agree_on(self, other: Self, due: Due) -> bool {
+        match due {
+            Due::Age => self.age == other.age,
+            Due::Messages => self.messages == other.messages,
+            Due::Memory => self.bytes == other.bytes,
+        }
+    }
 }
 
 impl ChildSpec {
@@ -99,20 +128,26 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Applies a changed policy to a running child, which may never exit otherwise.
     pub(super) fn review_renewal(&mut self, key: ChildKey, now: Duration) {
-        let is_affected = self.children.get(key).is_some_and(|child| {
-            child.status() == Status::Running
-                && child.spec.recycle().is_some()
-                && !self.is_asked_to_renew(key, child.generation)
-        });
-        if !is_affected {
+        let Some(child) = self.children.get(key) else {
+            return;
+        };
+        let Some(limits) = child.spec.recycle().map(Limits::of) else {
+            return;
+        };
+        if child.status() != Status::Running || self.is_asked_to_renew(key, child.generation) {
             return;
         }
 
-        let generation = self.children.get(key).map(|child| child.generation);
         let watched = self.renewals.watched.get(&key);
-        let watched = watched.filter(|watched| Some(watched.generation) == generation);
+        let watched = watched.filter(|watched| watched.generation == child.generation);
         let handled_before = watched.and_then(|watched| watched.handled_before);
-        let is_due = watched.and_then(|watched| watched.is_due);
+
+        // A child stays due under the limit that it has reached, so that frequent changes do not
+        // postpone its renewal forever. Under another limit, the next check decides.
+        let is_due = watched.and_then(|watched| {
+            let is_unchanged = |due: &Due| watched.limits.agree_on(limits, *due);
+            watched.is_due.filter(is_unchanged)
+        });
         self.forget_renewal(key);
         self.watch(key, handled_before, is_due, now);
     }
@@ -137,6 +172,7 @@ impl<H, R: Reason> Machine<H, R> {
         let generation = child.generation;
         let age = recycle.age.map(|age| age.mul_f64(1.0 - random_share));
         let old_at = age.map(|age| child.started_at.saturating_add(age).max(now));
+        let limits = Limits::of(recycle);
         let is_measured = recycle.is_measured();
         let at = if is_measured {
             // Measure a baseline now, because the messages of earlier incarnations do not count.
@@ -157,6 +193,7 @@ impl<H, R: Reason> Machine<H, R> {
             old_at,
             handled_before,
             is_due,
+            limits,
         };
         self.renewals.watched.insert(key, watched);
     }

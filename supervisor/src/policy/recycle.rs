@@ -47,6 +47,7 @@ impl Recycle {
     }
 
     /// Recycles the child after this time, reduced by up to 10% jitter. The minimum is one second.
+    /// The time counts from the end of the child's start.
     pub fn age(mut self, age: Duration) -> Self {
         self.age = Some(capped(age).max(AGE_MIN));
         self

@@ -230,7 +230,8 @@ impl Tree {
     ///
     /// - **Changed**: how a child is supervised. This covers its restart type, shutdown, backoff,
     ///   significance, deadlines, queue policies, and position in the start order. A new
-    ///   [recycling](Child::recycle) policy applies at once.
+    ///   [recycling](Child::recycle) policy applies at once. A child that waits for its turn to
+    ///   be recycled stays due only if the limit that it has reached is unchanged.
     /// - **Not changed**: its factory, mailbox, dispatcher, `drain` and handler budget, because it
     ///   keeps its address. (OTP also replaces the start function.) To change them, delete the
     ///   child and add it again. The settings and children of a subtree are not changed either: call
