@@ -49,6 +49,7 @@
 #![forbid(unsafe_code)]
 
 mod arguments;
+mod deadlines;
 mod host;
 #[cfg(test)]
 mod host_tests;

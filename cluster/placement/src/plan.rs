@@ -18,6 +18,11 @@ use std::time::Duration;
 use treewarden_cluster::membership::NodeId;
 use treewarden_runtime::routing::{hash_of, mix};
 
+use super::deadlines::Deadlines;
+
+/// A replica that has run for this long is replaced without a backoff.
+const STABLE_AFTER: Duration = Duration::from_secs(60);
+
 /// An item, and its desired number of replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wanted {
@@ -102,6 +107,9 @@ pub struct Pace {
     pub visible_within: Duration,
     /// How long a node is skipped for an item that failed to start on it. The delay doubles with
     /// each failure, up to 64 times this value.
+    ///
+    /// The same delay follows a successful start, so that an item that keeps exiting is not placed
+    /// again in a loop. That delay counts from the start, and is at most one minute.
     pub retry_after: Duration,
 }
 
@@ -140,13 +148,17 @@ pub struct Planner {
     /// The time of the last observation, which has handled all deadlines up to then.
     observed: Option<Duration>,
     /// The starts whose effect is not visible yet, with the time until which they count.
-    starting: BTreeMap<Assignment, Duration>,
-    stopping: BTreeMap<Assignment, Duration>,
+    starting: Deadlines,
+    stopping: Deadlines,
     /// The replicas whose stop was requested, with the time until which it may still be in progress.
     /// A stop can outlast its request, so no other replica is stopped in favor of these.
-    dismissed: BTreeMap<Assignment, Duration>,
-    /// The number of consecutive failures, and when to retry.
-    failed: BTreeMap<Assignment, (u32, Duration)>,
+    dismissed: Deadlines,
+    /// The recent starts, with the time until which they are not repeated.
+    backing_off: Deadlines,
+    /// The number of consecutive starts.
+    attempts: BTreeMap<Assignment, u32>,
+    /// When each entry of `attempts` is removed.
+    attempts_expire: Deadlines,
 }
 
 impl Planner {
@@ -166,10 +178,12 @@ impl Planner {
             pace,
             began: None,
             observed: None,
-            starting: BTreeMap::new(),
-            stopping: BTreeMap::new(),
-            dismissed: BTreeMap::new(),
-            failed: BTreeMap::new(),
+            starting: Deadlines::default(),
+            stopping: Deadlines::default(),
+            dismissed: Deadlines::default(),
+            backing_off: Deadlines::default(),
+            attempts: BTreeMap::new(),
+            attempts_expire: Deadlines::default(),
         }
     }
 
@@ -183,29 +197,48 @@ impl Planner {
     pub fn ended(&mut self, now: Duration, command: &Command, succeeded: bool) {
         self.note_change(command.item());
         let place = command.place();
+        if !self.sites.iter().any(|site| site.node == place.1) {
+            return;
+        }
+
         let until = now.saturating_add(self.pace.visible_within);
         match (command, succeeded) {
             (Command::Start { .. }, true) => {
-                self.failed.remove(&place);
-                self.starting.insert(place, until);
+                self.starting.insert(place.clone(), until);
+                self.back_off(now, place, STABLE_AFTER);
             }
             (Command::Start { .. }, false) => {
                 self.starting.remove(&place);
-                let (failures, at) = self.failed.entry(place).or_default();
-                let pause = self
-                    .pace
-                    .retry_after
-                    .saturating_mul(1 << (*failures).min(6));
-                *at = now.saturating_add(pause);
-                *failures += 1;
+                self.back_off(now, place, Duration::MAX);
             }
-            (Command::Stop { .. }, true) => drop(self.stopping.insert(place, until)),
+            (Command::Stop { .. }, true) => {
+                // A requested stop is no reason to avoid the site.
+                self.backing_off.remove(&place);
+                self.attempts.remove(&place);
+                self.stopping.insert(place, until);
+            }
             (Command::Stop { .. }, false) => {
                 // The stop is retried after a delay.
                 let until = now.saturating_add(self.pace.retry_after);
                 self.stopping.insert(place, until);
             }
         }
+    }
+
+    /// Delays the next start of an item on a site, by no more than `pause_max`.
+    fn back_off(&mut self, now: Duration, place: Assignment, pause_max: Duration) {
+        let pause_after = |attempts: u32| {
+            let pause = self.pace.retry_after.saturating_mul(1 << attempts.min(6));
+            pause.min(pause_max)
+        };
+        let attempts = self.attempts.entry(place.clone()).or_default();
+        let retry_at = now.saturating_add(pause_after(*attempts));
+        *attempts = attempts.saturating_add(1);
+
+        // The count outlasts the backoff, so that the next start counts as consecutive.
+        let forgotten_at = retry_at.saturating_add(pause_after(u32::MAX));
+        self.backing_off.insert(place.clone(), retry_at);
+        self.attempts_expire.insert(place, forgotten_at);
     }
 
     /// Returns when to observe again if nothing changes. The time is later than the last
@@ -215,12 +248,17 @@ impl Planner {
         let settled = self
             .began
             .map(|began| began.saturating_add(self.pace.settling));
-        let pending = [&self.starting, &self.stopping, &self.dismissed];
-        let pending = pending.into_iter().flat_map(BTreeMap::values);
-        let retries = self.failed.values().map(|(_, at)| at);
-        let deadlines = pending.chain(retries).copied().chain(settled);
-        // The end of settling and the retry times are kept after they have passed, and must not
-        // hide later deadlines.
+        let pending = [
+            &self.starting,
+            &self.stopping,
+            &self.dismissed,
+            &self.backing_off,
+        ];
+        let deadlines = pending
+            .into_iter()
+            .filter_map(Deadlines::earliest)
+            .chain(settled);
+        // The end of settling is kept after it has passed, and must not hide later deadlines.
         deadlines
             .filter(|due| self.observed.is_none_or(|observed| *due > observed))
             .min()
@@ -249,8 +287,12 @@ impl Planner {
         if self.sites != sites {
             self.sites = sites.to_vec();
             self.changed.extend(0..self.items.len());
+            self.forget_lost_sites();
         }
-        self.handle_deadlines(now, sites, placed);
+
+        // A command is pending until its node is gone, its result is visible, or its time is over.
+        self.forget_visible_commands(placed);
+        self.handle_deadlines(now);
         self.observed = Some(now);
 
         // A new controller may not see all replicas yet, and would start duplicates.
@@ -280,37 +322,51 @@ impl Planner {
         Some(index)
     }
 
-    /// Forgets the commands that are no longer pending, and old failures. Notes the items whose
-    /// command or backoff has ended.
-    fn handle_deadlines(&mut self, now: Duration, sites: &[Site], placed: &BTreeSet<Assignment>) {
-        let is_site = |node: &NodeId| sites.iter().any(|site| site.node == *node);
-        let mut note = |(item, _): &Assignment| self.changed.extend(self.indices.get(item));
+    /// Forgets the commands and the backoffs of the nodes that are no longer sites.
+    fn forget_lost_sites(&mut self) {
+        let is_on_site = |(_, node): &Assignment| self.sites.iter().any(|site| site.node == *node);
+        self.starting.retain(&is_on_site);
+        self.stopping.retain(&is_on_site);
+        self.dismissed.retain(&is_on_site);
+        self.backing_off.retain(&is_on_site);
+        self.attempts.retain(|place, _| is_on_site(place));
+    }
 
-        // A command is pending until its result is visible, its time is over, or its node is gone.
-        for (pending, will_run) in [
-            (&mut self.starting, true),
-            (&mut self.stopping, false),
-            (&mut self.dismissed, false),
-        ] {
-            pending.retain(|place, until| {
-                let is_pending =
-                    *until > now && is_site(&place.1) && placed.contains(place) != will_run;
-                if !is_pending {
-                    note(place);
-                }
-                is_pending
-            });
+    /// Forgets the commands whose result is visible. Only a changed item can have such a command.
+    fn forget_visible_commands(&mut self, placed: &BTreeSet<Assignment>) {
+        // All items stay in `changed` while the planner settles.
+        if self.starting.is_empty() && self.stopping.is_empty() && self.dismissed.is_empty() {
+            return;
         }
 
-        self.failed.retain(|place, (_, at)| {
-            if *at <= now && self.observed.is_none_or(|observed| observed < *at) {
-                note(place);
+        for index in &self.changed {
+            for site in &self.sites {
+                let place = (self.items[*index].name.clone(), site.node.clone());
+                if placed.contains(&place) {
+                    self.starting.remove(&place);
+                } else {
+                    self.stopping.remove(&place);
+                    self.dismissed.remove(&place);
+                }
             }
+        }
+    }
 
-            // Keep a failure long after its backoff, so that the next one counts as consecutive.
-            let forgotten_at = at.saturating_add(self.pace.retry_after.saturating_mul(64));
-            is_site(&place.1) && forgotten_at > now
-        });
+    /// Forgets the commands and the backoffs whose time is over, and notes their items.
+    fn handle_deadlines(&mut self, now: Duration) {
+        for pending in [
+            &mut self.starting,
+            &mut self.stopping,
+            &mut self.dismissed,
+            &mut self.backing_off,
+        ] {
+            while let Some((item, _)) = pending.pop_expired(now) {
+                self.changed.extend(self.indices.get(&item));
+            }
+        }
+        while let Some(place) = self.attempts_expire.pop_expired(now) {
+            self.attempts.remove(&place);
+        }
     }
 
     /// Returns the next commands for one item, and records them as pending.
@@ -326,7 +382,7 @@ impl Planner {
             self.decisions += 1;
         }
         let mut commands = Vec::new();
-        match self.decide(now, &self.items[index], sites, placed, &mut commands) {
+        match self.decide(&self.items[index], sites, placed, &mut commands) {
             Ok(()) => self.held_back.remove(&index),
             Err(TooManyStarts) => self.held_back.insert(index),
         };
@@ -339,9 +395,9 @@ impl Planner {
                 Command::Start { .. } => self.starting.insert(command.place(), finished_by),
                 Command::Stop { .. } => {
                     self.dismissed.insert(command.place(), finished_by);
-                    self.stopping.insert(command.place(), visible_by)
+                    self.stopping.insert(command.place(), visible_by);
                 }
-            };
+            }
         }
         commands
     }
@@ -349,23 +405,17 @@ impl Planner {
     /// Appends the next commands for one item.
     fn decide(
         &self,
-        now: Duration,
         item: &Wanted,
         sites: &[Site],
         placed: &BTreeSet<Assignment>,
         commands: &mut Vec<Command>,
     ) -> Result<(), TooManyStarts> {
         let at = |site: &Site| (item.name.clone(), site.node.clone());
-        let runs =
-            |site: &Site| placed.contains(&at(site)) && !self.stopping.contains_key(&at(site));
-        let holds = |site: &Site| runs(site) || self.starting.contains_key(&at(site));
+        let runs = |site: &Site| placed.contains(&at(site)) && !self.stopping.contains(&at(site));
+        let holds = |site: &Site| runs(site) || self.starting.contains(&at(site));
 
-        // A site on which the item has failed may be tried again once its backoff has passed.
-        let may_try = |site: &Site| {
-            let failed = self.failed.get(&at(site));
-            failed.is_none_or(|(_, retry_at)| *retry_at <= now)
-        };
-        let is_dismissed = |site: &Site| self.dismissed.contains_key(&at(site));
+        let may_try = |site: &Site| !self.backing_off.contains(&at(site));
+        let is_dismissed = |site: &Site| self.dismissed.contains(&at(site));
         let is_staying = |site: &Site| site.standing != Standing::Draining && !is_dismissed(site);
 
         // An unreachable site counts as a holder, because it may still run its replica. The replica

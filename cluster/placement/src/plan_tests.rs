@@ -327,9 +327,9 @@ impl World {
         }
     }
 
-    /// Injects a random fault into a node or the planner.
+    /// Injects a random fault into a node, the replicas or the planner.
     fn disturb(&mut self) {
-        match self.rng.below(5) {
+        match self.rng.below(6) {
             0 if self.sites.len() > 3 => {
                 let dies = self.sites.swap_remove(self.rng.below(self.sites.len()));
                 self.runs.retain(|(_, node)| *node != dies.node);
@@ -345,6 +345,10 @@ impl World {
                 self.runs
                     .retain(|(_, node)| node.name != new.node.name || !before.contains(node));
                 self.sites.push(new);
+            }
+            3 => {
+                // Some replicas exit, and their hosts do not restart them.
+                self.runs.retain(|_| self.rng.chance(0.7));
             }
             _ => {
                 let standing =
@@ -501,4 +505,49 @@ fn each_item_costs_a_constant_number_of_decisions() {
         }
     }
     assert!(planner.decisions <= 4 * count, "{}", planner.decisions);
+}
+
+#[test]
+fn each_failing_item_costs_a_constant_number_of_decisions() {
+    let count = 10_000;
+    let wanted = (0..count).map(|number| Wanted {
+        name: format!("x{number}"),
+        replicas: 1,
+    });
+    let mut planner = Planner::new(wanted.collect(), pace());
+    let sites = [site("a1")];
+    let nothing = BTreeSet::new();
+
+    for _ in 0..count / pace().starts_max {
+        for command in planner.observe_changes(Duration::ZERO, &sites, &nothing) {
+            planner.ended(Duration::ZERO, &command, false);
+        }
+        assert_eq!(planner.poll_timeout(), Some(SECOND));
+    }
+    assert!(planner.decisions <= 4 * count, "{}", planner.decisions);
+}
+
+#[test]
+fn replica_that_has_run_for_a_minute_is_replaced_at_once() {
+    for retry_after in [SECOND, Duration::MAX] {
+        let wanted = Wanted {
+            name: "x".into(),
+            replicas: 1,
+        };
+        let pace = Pace {
+            retry_after,
+            ..pace()
+        };
+        let mut planner = Planner::new(vec![wanted], pace);
+        let sites = [site("a1")];
+        let placed = BTreeSet::from([("x".to_owned(), id("a1"))]);
+
+        for minute in 0..10 {
+            let now = minute * 60 * SECOND;
+            let commands = planner.observe(now, &sites, &BTreeSet::new());
+            assert_eq!(commands.len(), 1, "{retry_after:?}, minute {minute}");
+            planner.ended(now, &commands[0], true);
+            assert_eq!(planner.observe(now, &sites, &placed), []);
+        }
+    }
 }
