@@ -7,7 +7,7 @@ use treewarden_runtime::wire::codec::{self, named};
 ///
 /// Nothing ties the caller's type to that of the kind, so the host prefers MessagePack, which
 /// describes its values. Postcard would read an `i32` of 100 as a `u64` of 200.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Arguments {
     message_pack: Option<Vec<u8>>,
     /// The only encoding that the hosts and the callers of earlier versions know.

@@ -21,15 +21,16 @@ use tokio::{
 use treewarden_base::{join::join_all, sync::MutexExt, task::reporting};
 use treewarden_cluster::{Node, groups::Address, remote::RemoteMessage};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply};
-use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext, Tree};
+use treewarden_supervisor::{Backoff, Child, ChildKey, Shutdown, Supervisor, TaskContext, Tree};
 
 use super::{
     arguments::Arguments,
     kinds::Kinds,
     order::ASK_AGAIN_AFTER,
+    pending::{PendingStart, PendingStarts, has_passed},
     placed::{Placed, PlacedChildren},
     singleton::{LastTree, TreeGuard},
-    starts,
+    starts::{self, Stage},
     terms::{Terms, is_same_controller},
 };
 
@@ -39,6 +40,8 @@ pub(super) const TARGET: &str = "~host";
 pub(super) const HOSTS: &str = "~hosts";
 /// The group of all placed children.
 pub(super) const PLACED: &str = "~placed";
+/// The target in the address of a child that has exited right after its start. No actor has it.
+const EXITED: &str = "~exited";
 
 /// How long a host keeps stopping removed items before the waiting requests get their turn.
 const CLEANUP_TURN: Duration = Duration::from_secs(1);
@@ -80,7 +83,7 @@ impl RemoteMessage for Order {
     const VERSION: u32 = 1;
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Start<A = Arguments> {
     pub(super) kind: String,
     pub(super) id: String,
@@ -134,7 +137,8 @@ pub enum Refusal {
     /// The host has received a request from a newer controller term within the last ten seconds.
     #[error("request rejected: the node has already seen a newer term")]
     Outdated,
-    /// The child failed to start, or could not be added to its groups.
+    /// The host was too busy to try the start, or the child failed to start. A child that cannot
+    /// be added to its groups is stopped again, and may have run until then.
     #[error("the child failed to start: {reason}")]
     Failed {
         /// A human-readable description of the failure.
@@ -151,7 +155,9 @@ pub enum Refusal {
 ///
 /// Like any supervisor, a host starts or stops one child at a time. Other requests wait for a slow
 /// start for half of their timeout, and are then rejected. Behind a slow stop, they can time out.
-/// A request to start a child that is already running or starting keeps waiting, and can time out.
+/// A slow restart of a child rejects requests to start another child in the same way. A request to
+/// start a child that is already running, starting or queued keeps waiting, and can time out.
+///
 /// The items of a node that is down also stop one by one, after the current start or stop. A start
 /// that never finishes blocks the host, so give a [start timeout](Child::start_timeout) to children
 /// that wait for something when they start.
@@ -191,7 +197,9 @@ async fn serve(
     last_tree.set(&tree);
 
     let children = SharedChildren::default();
+    let stage = starts::publish(&node);
     let books = Books {
+        stage: stage.clone(),
         tree: tree.clone(),
         node: Arc::downgrade(&node),
         kinds,
@@ -204,7 +212,8 @@ async fn serve(
     let actor = HostActor {
         books: books.clone(),
         children,
-        starting: starts::publish(&node),
+        stage,
+        pending: PendingStarts::default(),
         orders: JoinSet::new(),
     };
     let actor = treewarden_cluster::internal::spawn(cx.system(), "placement/host", actor);
@@ -291,8 +300,8 @@ struct HostActor {
     /// The host's state. The request that is being executed holds the lock.
     books: Arc<Mutex<Books>>,
     children: SharedChildren,
-    /// The ID of the child that is being started.
-    starting: watch::Sender<Option<String>>,
+    stage: watch::Sender<Stage>,
+    pending: PendingStarts,
     orders: JoinSet<()>,
 }
 
@@ -305,58 +314,90 @@ impl Actor for HostActor {
         while self.orders.try_join_next().is_some() {}
 
         // Each request gets a task, so that it can time out while it waits for a slow start.
-        let shared = self.books.clone();
-        let mut books = enqueue(shared.clone());
-        let children = self.children.clone();
-        let starting = self.starting.clone();
+        let mut books = enqueue(self.books.clone());
         let deadline = cx.message().and_then(MessageContext::deadline);
-        self.orders.spawn(reporting(async move {
-            let has_expired = || deadline.is_some_and(|deadline| deadline <= Instant::now());
-            match order {
-                Order::Start { start, reply } => {
-                    let start =
-                        start.with_arguments(Arguments::from_postcard(start.arguments.clone()));
-                    reply.send(start_in_turn(books, &children, &starting, start, deadline).await);
-                }
-                Order::StartWith { start, reply } => {
-                    reply.send(start_in_turn(books, &children, &starting, start, deadline).await);
-                }
-                Order::Stop { id, reply } => {
-                    let turn = turn(&mut books, &starting, &id, deadline).await;
-                    // A `bool` cannot express a refusal. A refused or late request therefore drops
-                    // `reply`, and the caller must treat the outcome as unknown.
-                    if let Ok(mut books) = turn
-                        && !has_expired()
-                    {
-                        reply.send(books.stop(&id).await);
-                    }
-                }
-                Order::StopInTerm { id, term, reply } => {
-                    let turn = turn(&mut books, &starting, &id, deadline).await;
-                    reply.send(match turn {
-                        Ok(mut books) => {
-                            // After the deadline, the controller may have changed its plan, so a
-                            // late stop is refused like one from an earlier term.
-                            if !has_expired() && books.admits(Some(term)) {
-                                Ok(books.stop(&id).await)
-                            } else {
-                                Err(Refusal::Outdated)
-                            }
-                        }
-                        Err(busy) => Err(busy),
-                    });
-                }
-                Order::KeepOnly { items, term, reply } => {
-                    reply.send(keep_only(books, &shared, &items, &term, has_expired).await);
-                }
+        let stage = self.stage.clone();
+        let task: Execution = match order {
+            Order::Start { start, reply } => {
+                let start = start.with_arguments(Arguments::from_postcard(start.arguments.clone()));
+                self.start_in_turn(books, start, deadline, reply)
             }
-        }));
+            Order::StartWith { start, reply } => self.start_in_turn(books, start, deadline, reply),
+            Order::Stop { id, reply } => Box::pin(async move {
+                let turn = turn(&mut books, deadline, || obstacle(&stage, &id)).await;
+                // A `bool` cannot express a refusal. A refused or late request therefore drops
+                // `reply`, and the caller must treat the outcome as unknown.
+                if let Ok(mut books) = turn
+                    && !has_passed(deadline)
+                {
+                    reply.send(books.stop(&id).await);
+                }
+            }),
+            Order::StopInTerm { id, term, reply } => Box::pin(async move {
+                let turn = turn(&mut books, deadline, || obstacle(&stage, &id)).await;
+                reply.send(match turn {
+                    Ok(mut books) => {
+                        // After the deadline, the controller may have changed its plan, so a late
+                        // stop is refused like one from an earlier term.
+                        if !has_passed(deadline) && books.admits(Some(term)) {
+                            Ok(books.stop(&id).await)
+                        } else {
+                            Err(Refusal::Outdated)
+                        }
+                    }
+                    Err(busy) => Err(busy),
+                });
+            }),
+            Order::KeepOnly { items, term, reply } => {
+                let shared = self.books.clone();
+                Box::pin(async move {
+                    reply.send(keep_only(books, &shared, &items, &term, deadline).await);
+                })
+            }
+        };
+        self.orders.spawn(reporting(task));
         Ok(())
+    }
+}
+
+impl HostActor {
+    /// Returns the task that starts a child once the earlier requests are done.
+    fn start_in_turn(
+        &mut self,
+        mut queued: Queued,
+        start: Start,
+        deadline: Option<Instant>,
+        reply: Reply<Result<Address, Refusal>>,
+    ) -> Execution {
+        let request = self.pending.add(&start.id, deadline);
+        let children = self.children.clone();
+        let stage = self.stage.clone();
+
+        Box::pin(async move {
+            // After a refusal, the caller would start a second instance elsewhere. A child is
+            // queued, starting, then running. The checks have that order, so they cannot miss it.
+            let refusal = || {
+                if request.has_predecessor() {
+                    return None;
+                }
+                obstacle(&stage, &start.id).filter(|_| children.locked().get(&start.id).is_none())
+            };
+            let result = match turn(&mut queued, deadline, refusal).await {
+                Ok(mut books) => books.start(start, &request).await,
+                Err(busy) => Err(busy),
+            };
+
+            drop(request);
+            reply.send(result);
+        })
     }
 }
 
 /// The table of the children. A request can read it while it waits for its turn.
 type SharedChildren = Arc<sync::Mutex<PlacedChildren>>;
+
+/// The task that executes a request and replies to it.
+type Execution = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// A place in the queue for the host's state.
 type Queued = Pin<Box<dyn Future<Output = OwnedMutexGuard<Books>> + Send>>;
@@ -374,41 +415,6 @@ fn enqueue(books: Arc<Mutex<Books>>) -> Queued {
     }
 }
 
-/// Starts a child once the earlier requests are done.
-async fn start_in_turn(
-    mut queued: Queued,
-    children: &SharedChildren,
-    starting: &watch::Sender<Option<String>>,
-    start: Start,
-    deadline: Option<Instant>,
-) -> Result<Address, Refusal> {
-    let arrived_at = Instant::now();
-    let is_running = || children.locked().get(&start.id).is_some();
-    let mut books = match turn(&mut queued, starting, &start.id, deadline).await {
-        Ok(books) => books,
-        // After a refusal, the caller would start a second instance elsewhere. The request keeps its
-        // place instead of replying now, because an earlier request may still stop the child.
-        Err(_) if is_running() => queued.await,
-        Err(busy) => return Err(busy),
-    };
-
-    // Another attempt could outlast this request too, and its caller would never get a result.
-    if let Some(failure) = &books.last_failure
-        && failure.id == start.id
-        && arrived_at < failure.answers_until
-    {
-        let reason = failure.reason.clone();
-        return Err(Refusal::Failed { reason });
-    }
-
-    // While this start runs, `turn` lets a repeated request for the same child wait, and rejects
-    // other requests after half of their timeout.
-    starting.send_replace(Some(start.id.clone()));
-    let _under_way = StartGuard(starting);
-    let has_expired = || deadline.is_some_and(|deadline| deadline <= Instant::now());
-    books.start(start, has_expired).await
-}
-
 /// Stops the children of a controller that are not among its items. It takes turns with the other
 /// requests, so that slow cleanups do not hold back the items that replace them.
 ///
@@ -418,11 +424,11 @@ async fn keep_only(
     shared: &Arc<Mutex<Books>>,
     items: &BTreeSet<String>,
     term: &(String, u64),
-    has_expired: impl Fn() -> bool,
+    deadline: Option<Instant>,
 ) -> Result<(), Refusal> {
     loop {
         let mut books = turn.await;
-        if has_expired() || !books.admits(Some(term.clone())) {
+        if has_passed(deadline) || !books.admits(Some(term.clone())) {
             return Err(Refusal::Outdated);
         }
         if books.stop_removed(&term.0, items).await {
@@ -432,38 +438,57 @@ async fn keep_only(
     }
 }
 
-/// Records the end of a start when dropped.
-struct StartGuard<'a>(&'a watch::Sender<Option<String>>);
+/// Publishes the stages of a start, and its end when dropped.
+struct StageGuard(watch::Sender<Stage>);
 
-impl Drop for StartGuard<'_> {
-    fn drop(&mut self) {
-        self.0.send_replace(None);
+impl StageGuard {
+    fn enter(&self, stage: Stage) {
+        self.0.send_replace(stage);
     }
 }
 
-/// Waits until a request for `id` can be executed.
+impl Drop for StageGuard {
+    fn drop(&mut self) {
+        self.enter(Stage::Idle);
+    }
+}
+
+/// Waits until a request can be executed.
 ///
-/// If another child is still starting when half of the request's timeout has passed, the request is
-/// rejected, so that the caller has time to try elsewhere. A request for the child that is starting
-/// keeps waiting, and gets the result of that start.
+/// When half of the request's timeout has passed, `refusal` may reject it, so that the caller has
+/// time to try elsewhere. Otherwise the request keeps its place.
 async fn turn(
     books: &mut Queued,
-    starting: &watch::Sender<Option<String>>,
-    id: &str,
     deadline: Option<Instant>,
+    refusal: impl FnOnce() -> Option<Refusal>,
 ) -> Result<OwnedMutexGuard<Books>, Refusal> {
-    if let Some(deadline) = deadline {
-        let patience = deadline.saturating_duration_since(Instant::now()) / 2;
-        if let Ok(books) = timeout(patience, &mut *books).await {
-            return Ok(books);
-        }
-        if let Some(other) = starting.borrow().as_ref().filter(|other| *other != id) {
-            let reason =
-                format!("the host is still starting {other}, and starts one child at a time");
-            return Err(Refusal::Failed { reason });
-        }
+    if let Ok(books) = timeout(half_of_remaining(deadline), &mut *books).await {
+        return Ok(books);
     }
-    Ok(books.await)
+    match refusal() {
+        Some(busy) => Err(busy),
+        None => Ok(books.await),
+    }
+}
+
+fn half_of_remaining(deadline: Option<Instant>) -> Duration {
+    deadline.map_or(Duration::MAX, |deadline| {
+        deadline.saturating_duration_since(Instant::now()) / 2
+    })
+}
+
+/// Returns the refusal of a request for `id` if the host is busy with another start.
+fn obstacle(stage: &watch::Sender<Stage>, id: &str) -> Option<Refusal> {
+    match &*stage.borrow() {
+        Stage::AwaitingTree => Some(busy_with("restarting a child")),
+        Stage::Starting(other) if other != id => Some(busy_with(&format!("starting {other}"))),
+        Stage::Starting(_) | Stage::Idle => None,
+    }
+}
+
+fn busy_with(work: &str) -> Refusal {
+    let reason = format!("the host is still {work}, and starts one child at a time");
+    Refusal::Failed { reason }
 }
 
 /// The children of the host, and the latest term of each controller.
@@ -472,15 +497,16 @@ struct Books {
     node: Weak<Node>,
     kinds: Kinds,
     children: SharedChildren,
+    stage: watch::Sender<Stage>,
     terms: Terms,
     last_failure: Option<FailedStart>,
 }
 
 /// A start that has failed, for the requests that repeat it.
 struct FailedStart {
-    id: String,
+    start: Start,
     reason: String,
-    /// The requests that arrive before this time get the same result.
+    /// The equal requests that arrive before this time get the same result.
     answers_until: Instant,
 }
 
@@ -490,28 +516,80 @@ impl Books {
         term.is_none_or(|(who, epoch)| self.terms.admit(who, epoch, Instant::now()))
     }
 
-    /// Starts a child, adds it to its groups, and returns its address. `has_expired` returns
-    /// whether the deadline of the request has passed.
-    async fn start(
-        &mut self,
-        start: Start,
-        has_expired: impl Fn() -> bool,
-    ) -> Result<Address, Refusal> {
+    /// Starts a child unless the host must refuse it, and returns its address.
+    async fn start(&mut self, start: Start, request: &PendingStart) -> Result<Address, Refusal> {
         // The node has been dropped. Like a draining one, it will accept no more children.
         let Some(node) = self.node.upgrade() else {
             return Err(Refusal::Draining);
         };
-        let controller = start.term.as_ref().map(|(name, _)| name.clone());
-        if !self.admits(start.term) {
+        if !self.admits(start.term.clone()) {
             return Err(Refusal::Outdated);
         }
 
-        // A repeated request must learn that its child runs, even if the host would now refuse it.
+        // A repeated request must learn its result, even if the host would now refuse it.
+        if let Some(result) = self.earlier_result(&node, &start, request) {
+            return Err(result);
+        }
+
+        // The tree replies once it has finished its current restart. The checks follow this wait,
+        // so that they are current. The count fails only if the tree is shutting down.
+        let stage = StageGuard(self.stage.clone());
+        stage.enter(Stage::AwaitingTree);
+        let counts = timeout(
+            half_of_remaining(request.deadline),
+            self.tree.count_children(),
+        )
+        .await;
+        let counts = counts.map_err(|_| busy_with("restarting a child"))?;
+        let counts = counts.map_err(|_| Refusal::Draining)?;
+
+        // The stage precedes the checks, so that a drain either sees this start or prevents it.
+        stage.enter(Stage::Starting(start.id.clone()));
+
+        // The caller has stopped waiting, and may have started the child on another node.
+        if request.has_expired() {
+            let reason = "the request timed out while it was queued".to_owned();
+            return Err(Refusal::Failed { reason });
+        }
+        let metadata = node.agent().metadata();
+        if metadata.is_draining() || (start.term.is_some() && is_lost(&node)) {
+            return Err(Refusal::Draining);
+        }
+        if metadata.is_cordoned() {
+            return Err(Refusal::Cordoned);
+        }
+        if let Some(children_max) = self.kinds.most()
+            && counts.workers + counts.supervisors >= children_max
+        {
+            return Err(Refusal::TooMany { children_max });
+        }
+
+        let result = self.launch(&node, &start).await;
+        if let Err(Refusal::Failed { reason }) = &result {
+            // A controller whose request has timed out repeats it after a pause.
+            let will_repeat = start.term.is_some() && request.has_expired();
+            let pause = will_repeat.then_some(2 * ASK_AGAIN_AFTER);
+            self.last_failure = Some(FailedStart {
+                start,
+                reason: reason.clone(),
+                answers_until: Instant::now() + pause.unwrap_or_default(),
+            });
+        }
+        result
+    }
+
+    /// Returns the reply to a request whose child already runs, or has just failed to start.
+    fn earlier_result(
+        &self,
+        node: &Node,
+        start: &Start,
+        request: &PendingStart,
+    ) -> Option<Refusal> {
         if let Some(child) = self.children.locked().get(&start.id) {
             // A controller would take that child for its replica, and never find it in the group.
-            if controller.is_some() && child.controller.is_none() {
+            if start.term.is_some() && child.controller.is_none() {
                 let reason = "a child that was started manually has the same ID".to_owned();
-                return Err(Refusal::Failed { reason });
+                return Some(Refusal::Failed { reason });
             }
 
             // The node may have rejoined under a new boot since the start.
@@ -519,37 +597,29 @@ impl Books {
                 node: node.id(),
                 ..child.actor.address.clone()
             };
-            return Err(Refusal::AlreadyRunning { address });
+            return Some(Refusal::AlreadyRunning { address });
         }
 
-        // The caller has stopped waiting, and may have started the child on another node.
-        if has_expired() {
-            let reason = "the request timed out while it was queued".to_owned();
-            return Err(Refusal::Failed { reason });
-        }
-        let metadata = node.agent().metadata();
-        if metadata.is_draining() || (controller.is_some() && is_lost(&node)) {
-            return Err(Refusal::Draining);
-        }
-        if metadata.is_cordoned() {
-            return Err(Refusal::Cordoned);
-        }
-        if let Some(children_max) = self.kinds.most() {
-            // The table may still have children that have exited. The count fails only if the tree
-            // is shutting down.
-            let counts = self.tree.count_children().await;
-            let counts = counts.map_err(|_| Refusal::Draining)?;
-            if counts.workers + counts.supervisors >= children_max {
-                return Err(Refusal::TooMany { children_max });
-            }
-        }
+        // Another attempt could outlast this request too, and its caller would never get a result.
+        let failure = self.last_failure.as_ref()?;
+        let is_repeat = failure.start == *start && request.arrived_at < failure.answers_until;
+        is_repeat.then(|| Refusal::Failed {
+            reason: failure.reason.clone(),
+        })
+    }
 
+    /// Creates and starts a child, adds it to its groups, and returns its address.
+    async fn launch(&mut self, node: &Node, start: &Start) -> Result<Address, Refusal> {
         let kind = self.kinds.get(&start.kind).ok_or(Refusal::UnknownKind)?;
+        let failed = |reason: String| Refusal::Failed { reason };
 
         // Without a reply, a controller would take the start for pending, and keep repeating it.
         let make = AssertUnwindSafe(|| (kind.make)(&start.id, &start.arguments));
-        let made = catch_unwind(make).map_err(|_| Refusal::Failed {
-            reason: format!("the function of the kind {:?} panicked", start.kind),
+        let made = catch_unwind(make).map_err(|_| {
+            failed(format!(
+                "the function of the kind {:?} panicked",
+                start.kind
+            ))
         })?;
         let child = made.map_err(|error| {
             tracing::warn!(kind = start.kind, id = start.id, %error, "failed to decode the arguments of a placed child");
@@ -559,33 +629,31 @@ impl Books {
         // The tree has no restart limit, so only the backoff slows down a child that keeps
         // crashing.
         let backoff = Backoff::exponential(Duration::from_millis(100), Duration::from_secs(10));
-        let failed = |reason: String| Refusal::Failed { reason };
         let started = self.tree.start_child(child.backoff(backoff)).await;
-        if let Err(error) = &started {
-            // A controller whose request has timed out repeats it after a pause.
-            let will_repeat = controller.is_some() && has_expired();
-            let pause = will_repeat.then_some(2 * ASK_AGAIN_AFTER);
-            self.last_failure = Some(FailedStart {
-                id: start.id.clone(),
-                reason: error.to_string(),
-                answers_until: Instant::now() + pause.unwrap_or_default(),
-            });
-        }
         let handle = started.map_err(|error| failed(error.to_string()))?;
 
         match (kind.enter)(&node.groups(), &handle, &[&start.group, PLACED]) {
             Ok(actor) => {
                 let address = actor.address.clone();
-                let key = handle.key();
-                self.children.locked().insert(
-                    start.id,
-                    Placed {
-                        key,
-                        actor,
-                        controller,
-                    },
-                );
+                let placed = Placed {
+                    key: handle.key(),
+                    actor,
+                    controller: start.term.as_ref().map(|(name, _)| name.clone()),
+                };
+                self.children.locked().insert(start.id.clone(), placed);
                 Ok(address)
+            }
+            Err(_) if self.has_exited(handle.key()).await => {
+                // A controller would wait in vain for the replica to appear in its group.
+                if start.term.is_some() {
+                    return Err(failed("it exited right after its start".to_owned()));
+                }
+
+                // After a refusal, the caller would repeat the child's work elsewhere.
+                Ok(Address {
+                    node: node.id(),
+                    target: EXITED.to_owned(),
+                })
             }
             Err(reason) => {
                 // Without its groups, the child could not be found.
@@ -597,6 +665,13 @@ impl Books {
                 Err(failed(reason))
             }
         }
+    }
+
+    /// Returns whether the tree has removed a child. A failed lookup does not prove that, because
+    /// it also fails for a running child that is not an actor.
+    async fn has_exited(&self, key: ChildKey) -> bool {
+        let children = self.tree.which_children().await;
+        children.is_ok_and(|children| children.iter().all(|child| child.key != key))
     }
 
     async fn stop_items(&mut self) {

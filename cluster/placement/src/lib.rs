@@ -58,6 +58,7 @@ pub mod keyed;
 mod kinds;
 mod log_limit;
 mod order;
+mod pending;
 mod placed;
 mod plan;
 #[cfg(test)]

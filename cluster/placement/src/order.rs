@@ -33,7 +33,8 @@ pub enum StartError {
         error: String,
     },
     /// The host did not reply. The child may have been started, unless the error [is safe to
-    /// retry](RemoteAskError::is_safe_to_retry). Retrying with the same ID starts it at most once.
+    /// retry](RemoteAskError::is_safe_to_retry). A retry with the same ID does not start it again
+    /// while it runs. A host does not remember a child that has exited.
     #[error("the host did not reply: {0}")]
     NoAnswer(#[source] RemoteAskError),
 }
@@ -43,7 +44,8 @@ pub enum StartError {
 ///
 /// The child is supervised on that node and outlives the caller. It joins the
 /// [group](treewarden_cluster::groups) that is named after its kind. `id` is unique on the host, so
-/// a child that already runs under it is not started again.
+/// a child that already runs under it is not started again. A child that exits right after its
+/// start has still started: the result is then a reference to an actor that is gone.
 ///
 /// Monitor the child with [`RemoteRef::monitor`], and stop it with [`stop`].
 ///

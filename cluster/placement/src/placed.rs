@@ -34,8 +34,11 @@ impl PlacedChildren {
         self.by_id.insert(id, child);
     }
 
+    /// Removes the child with this ID, and returns it unless it has exited.
     pub(super) fn remove(&mut self, id: &str) -> Option<Placed> {
-        self.by_id.remove(id)
+        self.by_id
+            .remove(id)
+            .filter(|child| !(child.actor.is_gone)())
     }
 
     /// Removes the children that controllers have started.

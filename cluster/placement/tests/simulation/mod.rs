@@ -34,6 +34,7 @@ mod directory;
 mod elections;
 mod histories;
 mod holders;
+mod host_replies;
 mod hosts;
 mod keepers;
 mod keyed;
