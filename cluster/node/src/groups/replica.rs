@@ -572,7 +572,10 @@ impl Replica {
                 is_answer,
             } => self.receive_digest(from, versions, is_answer),
             Gossip::Deltas { from, deltas } => {
-                let is_complete = deltas.into_iter().all(|delta| self.receive_delta(delta));
+                let announcement = deltas.last().filter(|last| last.is_announcement());
+                let announced = announcement.map(|announcement| announcement.version);
+                let mut deltas = deltas.into_iter().filter(|delta| !delta.is_announcement());
+                let is_complete = deltas.all(|delta| self.receive_delta(delta, announced));
                 if !is_complete && self.members.contains_key(&from) {
                     self.send_digest(from, true);
                 }
@@ -646,8 +649,9 @@ impl Replica {
     /// Applies a delta, and queues the resulting changes for subscribers.
     ///
     /// Returns `false` only if an earlier delta is missing, which the caller then requests. A delta
-    /// that is ignored returns `true`.
-    fn receive_delta(&mut self, delta: Delta) -> bool {
+    /// that is ignored returns `true`. `announced` is the version of the message's
+    /// [announcement](Delta::announcement), if it has one.
+    fn receive_delta(&mut self, delta: Delta, announced: Option<u64>) -> bool {
         let node = delta.node.clone();
 
         // Only this node changes its own entries. A node that is down or unknown has no entries,
@@ -657,19 +661,12 @@ impl Replica {
         }
 
         let entries = self.others.entry(node.clone()).or_default();
-        // Copy all keys only for a full replacement. Most deltas are small, and a node may have
-        // many entries.
-        let before: BTreeSet<Key> = match delta.since {
-            None => entries.keys().cloned().collect(),
-            Some(_) => {
-                let removed = delta.removed.iter().map(|(_, key)| key);
-                let touched = removed.chain(delta.set.iter().map(|(key, _)| key));
-                touched
-                    .filter(|key| entries.entry(key).is_some())
-                    .cloned()
-                    .collect()
-            }
-        };
+        let removed = delta.removed.iter().map(|(_, key)| key);
+        let touched = removed.chain(delta.set.iter().map(|(key, _)| key));
+        let before: BTreeSet<Key> = touched
+            .filter(|key| entries.entry(key).is_some())
+            .cloned()
+            .collect();
 
         let changed = match entries.apply(delta) {
             Applied::Changed(changed) => changed,
@@ -683,8 +680,16 @@ impl Replica {
             }
         };
 
+        if let Some(version) = announced {
+            entries.confirm_by(version);
+        }
+        let outdated = entries.remove_outdated();
+        for key in &outdated {
+            self.tell_removed(key, &node);
+        }
+
         // A whole set touches every key, but subscribers get only the actual differences.
-        for key in changed {
+        for key in changed.into_iter().filter(|key| !outdated.contains(key)) {
             let is_there = self
                 .others
                 .get(&node)
@@ -771,9 +776,8 @@ impl Replica {
         let Gossip::Deltas { deltas, .. } = gossip else {
             return None;
         };
-        let [delta] = &deltas[..] else {
-            return None;
-        };
+        // Only an announcement can follow the first delta.
+        let delta = deltas.first()?;
 
         // A whole set cannot be split, but its owner can turn it into ordinary changes. The member
         // is prompted to repeat its request, which then has another answer.
@@ -787,9 +791,16 @@ impl Replica {
     }
 
     fn message_of(&self, delta: Delta) -> Gossip {
+        // Without an announcement, the receiver of a whole set would remove the entries that only
+        // the later deltas have. In one message, neither can be lost without the other.
+        let announcement = self
+            .entries_of(&delta.node)
+            .map(VersionedEntries::complete_version)
+            .filter(|complete| delta.since.is_none() && *complete > delta.version)
+            .map(|complete| Delta::announcement(delta.node.clone(), complete));
         Gossip::Deltas {
             from: self.me.clone(),
-            deltas: vec![delta],
+            deltas: std::iter::once(delta).chain(announcement).collect(),
         }
     }
 

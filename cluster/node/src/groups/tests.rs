@@ -7,11 +7,14 @@ use super::change::Change;
 use super::entry::{Address, GroupError, Standing};
 use super::gossip::Gossip;
 use super::replica::Replica;
-use super::versioned_entries::CHANGES_PER_BATCH;
+use super::versioned_entries::{CHANGES_PER_BATCH, CHANGES_PER_DELTA};
 use crate::membership::{BootUid, Metadata, NodeId, NodeName, Rng};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const STEP: Duration = Duration::from_millis(100);
+
+/// A group whose members never leave.
+const STABLE: &str = "stable";
 
 fn id(number: usize) -> NodeId {
     NodeId {
@@ -32,6 +35,8 @@ struct World {
     side: Vec<usize>,
     on_the_way: Vec<(Duration, usize, usize, Gossip)>,
     loss: f64,
+    /// The size limit of the links, as a number of changes in one message.
+    changes_max: usize,
     rng: Rng,
     now: Duration,
     /// Each node's group members, reconstructed from its change events.
@@ -49,6 +54,7 @@ impl World {
             side: vec![0; count],
             on_the_way: Vec::new(),
             loss: 0.0,
+            changes_max: usize::MAX,
             rng: Rng::new(seed),
             now: Duration::ZERO,
             told: vec![BTreeSet::new(); count],
@@ -86,6 +92,14 @@ impl World {
             }
             self.nodes[me].handle_timeout(self.now);
             while let Some((to, gossip)) = self.nodes[me].poll_transmit() {
+                if changes_in(&gossip) > self.changes_max {
+                    let parts = self.nodes[me].replace_oversized(&to, &gossip);
+                    assert!(
+                        parts.is_none_or(|parts| parts.is_empty()),
+                        "only whole sets"
+                    );
+                    continue;
+                }
                 let to = (0..self.nodes.len())
                     .find(|&other| id(other) == to)
                     .unwrap();
@@ -101,6 +115,7 @@ impl World {
                         assert!(is_new, "who joins was not there");
                     }
                     Change::Left { group, member } => {
+                        assert_ne!(group, STABLE, "{member:?} has not left");
                         assert!(
                             self.told[me].remove(&(group, member)),
                             "who leaves was there"
@@ -213,6 +228,46 @@ fn replicas_and_events_converge_after_loss_and_partitions() {
         lost_names > 0,
         "no two nodes ever claimed a name at the same time"
     );
+}
+
+#[test]
+fn untouched_members_stay_while_replicas_catch_up_with_bursts() {
+    const MEMBERS: usize = CHANGES_PER_DELTA + 50;
+    for seed in 0..8 {
+        let mut world = World::new(4, seed);
+        world.changes_max = CHANGES_PER_DELTA;
+        world.observe();
+        for number in 0..MEMBERS {
+            world.nodes[0].join(STABLE, &format!("~{number}")).unwrap();
+        }
+
+        // Each burst has more removals than a replica remembers.
+        world.loss = 0.2;
+        for burst in 0..4 {
+            world.nodes[0].join("t0", &format!("~{burst}")).unwrap();
+            for _ in 0..world.rng.below(60) {
+                world.step();
+            }
+            world.nodes[0].leave("t0", &format!("~{burst}"));
+            for _ in 0..1100 {
+                world.nodes[0].join("t1", "~brief").unwrap();
+                world.nodes[0].leave("t1", "~brief");
+            }
+        }
+
+        world.loss = 0.0;
+        for _ in 0..300 {
+            world.step();
+        }
+        for me in 0..4 {
+            assert_eq!(
+                world.nodes[me].entry_count(),
+                MEMBERS,
+                "seed {seed}, node {me}"
+            );
+            assert_eq!(world.told[me].len(), MEMBERS, "seed {seed}, node {me}");
+        }
+    }
 }
 
 #[test]
@@ -369,13 +424,16 @@ fn replica_of_a_large_cluster_syncs_with_few_members() {
 
 /// Drains a replica's messages, and returns how many changes they had.
 fn changes_sent(replica: &mut Replica) -> usize {
-    let changes = |(_, gossip)| match gossip {
+    std::iter::from_fn(|| replica.poll_transmit())
+        .map(|(_, gossip)| changes_in(&gossip))
+        .sum()
+}
+
+fn changes_in(gossip: &Gossip) -> usize {
+    match gossip {
         Gossip::Deltas { deltas, .. } => deltas.iter().map(|delta| delta.changes()).sum(),
         Gossip::Digest { .. } => 0,
-    };
-    std::iter::from_fn(|| replica.poll_transmit())
-        .map(changes)
-        .sum()
+    }
 }
 
 /// Returns a replica with 10,000 entries and one other member, which has nothing left to send.

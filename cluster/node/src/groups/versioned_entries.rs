@@ -6,6 +6,9 @@
 //! Each entry records the version at which it was set, and recent removals are remembered. Any
 //! replica can therefore compute the changes since a version, as a [`Delta`]. For a version before
 //! its horizon, it can only send the whole set.
+//!
+//! A whole set ends at the horizon, so it also lacks the entries that were set again since then. Its
+//! receiver keeps the entries that it lacks as *unconfirmed* until the later deltas have arrived.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Bound;
@@ -41,6 +44,24 @@ pub(crate) struct Delta {
 }
 
 impl Delta {
+    /// Creates a delta without changes, which follows a whole set in the same message. It announces
+    /// the version at which the receiver has all entries again.
+    ///
+    /// Earlier releases treat it as a gap, and request the changes up to that version.
+    pub(super) fn announcement(node: NodeId, version: u64) -> Self {
+        Self {
+            node,
+            since: Some(version),
+            version,
+            set: Vec::new(),
+            removed: Vec::new(),
+        }
+    }
+
+    pub(super) fn is_announcement(&self) -> bool {
+        self.since == Some(self.version) && self.changes() == 0
+    }
+
     pub(super) fn changes(&self) -> usize {
         self.set.len() + self.removed.len()
     }
@@ -114,16 +135,48 @@ pub(super) enum Applied {
 pub(super) struct VersionedEntries {
     version: u64,
     entries: BTreeMap<Key, Entry>,
-    /// An index of `entries`, so that computing a delta does not visit the unchanged ones.
+    /// An index of the confirmed `entries`, so that computing a delta does not visit the unchanged
+    /// ones.
     by_sequence: BTreeSet<(u64, Key)>,
     removed: VecDeque<(u64, Key)>,
     /// Removals up to this version are forgotten.
     horizon: u64,
+    /// The keys of `entries` that neither the last whole set nor a later delta has had. Lookups find
+    /// them, but they are not passed on.
+    unconfirmed: BTreeSet<Key>,
+    /// The version by which each entry that still exists is confirmed.
+    confirmed_by: u64,
 }
 
 impl VersionedEntries {
     pub(super) fn version(&self) -> u64 {
         self.version
+    }
+
+    /// Returns the version that the receiver of a whole set from this replica needs to have all
+    /// entries again.
+    pub(super) fn complete_version(&self) -> u64 {
+        self.version.max(self.confirmed_by)
+    }
+
+    /// Keeps the unconfirmed entries until this replica has reached `version`.
+    pub(super) fn confirm_by(&mut self, version: u64) {
+        self.confirmed_by = self.confirmed_by.max(version);
+    }
+
+    /// Removes the unconfirmed entries if no delta can confirm them any more, and returns their keys.
+    ///
+    /// They are also removed above the limit of entries, because they accumulate in a replica that
+    /// falls behind the horizon repeatedly.
+    pub(super) fn remove_outdated(&mut self) -> BTreeSet<Key> {
+        if self.version < self.confirmed_by && self.entries.len() <= ENTRIES_CEILING {
+            return BTreeSet::new();
+        }
+        let outdated = std::mem::take(&mut self.unconfirmed);
+        for key in &outdated {
+            self.entries.remove(key);
+        }
+        outdated
     }
 
     pub(super) fn count(&self) -> usize {
@@ -195,6 +248,7 @@ impl VersionedEntries {
     }
 
     fn take(&mut self, key: &Key) -> bool {
+        self.unconfirmed.remove(key);
         let removed = self.entries.remove_entry(key);
         removed.is_some_and(|(key, entry)| self.by_sequence.remove(&(entry.sequence, key)))
     }
@@ -232,7 +286,9 @@ impl VersionedEntries {
             // it. `None` makes the receiver replace its whole set, which drops the removed ones.
             let mut whole = delta(None, self.horizon);
             let entries = self.entries.iter();
-            let remaining = entries.filter(|(_, entry)| entry.sequence <= self.horizon);
+            let remaining = entries.filter(|(key, entry)| {
+                entry.sequence <= self.horizon && !self.unconfirmed.contains(key)
+            });
             whole.set = remaining
                 .map(|(key, entry)| (key.clone(), entry.clone()))
                 .collect();
@@ -306,7 +362,8 @@ impl VersionedEntries {
         edits
     }
 
-    /// Applies a delta from another replica.
+    /// Applies a delta from another replica. The caller then calls
+    /// [`remove_outdated`](Self::remove_outdated).
     pub(super) fn apply(&mut self, delta: Delta) -> Applied {
         if delta.version <= self.version {
             return Applied::Known;
@@ -323,15 +380,14 @@ impl VersionedEntries {
         // A whole set replaces everything. It has no history of removals, so this replica cannot
         // compute deltas from an earlier version either, and the horizon moves up.
         if delta.since.is_none() {
-            changed.extend(self.entries.keys().cloned());
-            self.entries.clear();
+            self.unconfirmed = self.entries.keys().cloned().collect();
             self.by_sequence.clear();
             self.removed.clear();
             self.horizon = delta.version;
         }
 
         // A delta may overlap with what this replica already has. In a whole set, everything is
-        // new, because the entries were just cleared.
+        // new, because no entry is confirmed.
         let version_before = self.version;
         let is_new = |sequence: u64| sequence > version_before || delta.since.is_none();
 
@@ -354,7 +410,7 @@ impl VersionedEntries {
         for (key, entry) in delta.set {
             // The limit is the greatest one that can be configured, and not this node's own, so
             // that nodes with different limits have the same view.
-            if is_new(entry.sequence) && self.entries.len() < ENTRIES_CEILING {
+            if is_new(entry.sequence) && self.by_sequence.len() < ENTRIES_CEILING {
                 changed.push(key.clone());
                 self.insert(key, entry);
             }
@@ -423,6 +479,8 @@ mod tests {
                         let halves = rng.chance(0.3).then(|| delta.halves()).flatten();
                         for part in halves.map_or(vec![delta], Vec::from) {
                             let applied = copies[to].apply(part);
+                            copies[to].confirm_by(from.complete_version());
+                            copies[to].remove_outdated();
                             assert!(
                                 matches!(applied, Applied::Changed(_)),
                                 "seed {seed}: {applied:?}"
@@ -436,6 +494,7 @@ mod tests {
                 for delta in original.deltas(&owner(), copy.version()) {
                     copy.apply(delta);
                 }
+                copy.remove_outdated();
                 assert_eq!(copy.entries, original.entries, "seed {seed}");
             }
         }
