@@ -234,3 +234,28 @@ async fn topic_outlives_the_runtime_of_its_first_user() {
     let number = tokio::time::timeout(SAFETY_NET, received.recv()).await;
     assert_eq!(number, Ok(Some(7)));
 }
+
+#[tokio::test]
+async fn recipient_that_subscribes_again_gets_each_message_once() {
+    let (a, _) = start("a", &[]).await;
+    let (b, _) = start("b", &[&a]).await;
+    let topic = a.topic::<u32>("news").unwrap();
+    let (sender, mut received) = tokio::sync::mpsc::channel(8);
+    let reader = treewarden_runtime::Recipient::from(sender);
+    topic
+        .subscribe(reader.clone(), SlowSubscriber::Wait)
+        .unwrap();
+    let latest = topic.subscribe(reader, SlowSubscriber::Miss).unwrap();
+    until(&b, "the subscription", count("~topic/news", 1)).await;
+
+    for number in [1, 2] {
+        b.topic::<u32>("news").unwrap().publish(number).await;
+        let next = tokio::time::timeout(SAFETY_NET, received.recv()).await;
+        assert_eq!(next, Ok(Some(number)));
+    }
+
+    // The replaced subscription no longer counts.
+    until(&a, "the latest policy", count("~waits/news", 0)).await;
+    assert!(latest.unsubscribe());
+    until(&b, "the end of the subscription", count("~topic/news", 0)).await;
+}

@@ -268,6 +268,36 @@ async fn unsubscribing_releases_a_waiting_publisher() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn subscribing_again_neither_repeats_nor_loses_a_message() {
+    let scene = Scene::new();
+    let news = scene.system.topic::<String>("news").unwrap();
+    let slow = scene.listener("slow");
+    let first = news.subscribe(slow.recipient(), SlowSubscriber::Wait);
+    for text in ["wait", "1"] {
+        slow.tell(text.to_owned()).await.unwrap();
+    }
+    let publisher = news.clone();
+    let waiting = tokio::spawn(async move { publisher.publish("2".to_owned()).await });
+    settle().await;
+
+    let second = news.subscribe(slow.recipient(), SlowSubscriber::Miss);
+    assert_eq!(news.subscribers(), 1);
+    assert!(!first.unsubscribe());
+    assert_eq!(news.publish("missed".to_owned()).await.missed, 1);
+
+    scene.gate.notify_one();
+    assert_eq!(waiting.await.unwrap().delivered, 1);
+    settle().await;
+    news.publish("3".to_owned()).await;
+    settle().await;
+    assert_eq!(scene.log(), "slow:wait slow:1 slow:2 slow:3");
+
+    assert!(second.unsubscribe());
+    news.subscribe(slow.recipient(), SlowSubscriber::Miss);
+    assert_eq!(news.publish("4".to_owned()).await.delivered, 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn exited_subscribers_are_pruned_without_a_publish() {
     let scene = Scene::new();
     let news = scene.system.topic::<String>("news").unwrap();

@@ -198,7 +198,8 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
     }
 
     /// Subscribes `recipient` to the future messages of all nodes, like
-    /// [`Topic::subscribe`](treewarden_runtime::Topic::subscribe).
+    /// [`Topic::subscribe`](treewarden_runtime::Topic::subscribe). It replaces the subscription of an
+    /// equal recipient, such as one that an actor made before a restart.
     ///
     /// # Errors
     ///

@@ -58,17 +58,15 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> Subscribers<T> {
         slow: SlowSubscriber,
     ) -> Result<Subscription<T>, GroupError> {
         let actor = recipient.attach_intake();
-        let subscription = self.local.subscribe(recipient, slow);
 
+        // The count comes first, because the subscription may replace an earlier one. That one must
+        // stay after a failure, and its end must not take the relay out of the group.
         let is_waiting = slow == SlowSubscriber::Wait;
-        let joined = self.change(|counts| {
+        self.change(|counts| {
             counts.all += 1;
             counts.waiting += usize::from(is_waiting);
-        });
-        if let Err(error) = joined {
-            subscription.unsubscribe();
-            return Err(error);
-        }
+        })?;
+        let subscription = self.local.subscribe(recipient, slow);
 
         let mut counted = Counted {
             subscribers: self.clone(),

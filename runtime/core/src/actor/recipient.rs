@@ -188,6 +188,13 @@ impl<T: Send + 'static> Recipient<T> {
     }
 }
 
+impl<T> Recipient<T> {
+    /// Returns a number that only equal recipients share, for as long as this one exists.
+    pub(crate) fn address(&self) -> usize {
+        self.target.address()
+    }
+}
+
 impl<T> Clone for Recipient<T> {
     fn clone(&self) -> Self {
         Self {

@@ -96,11 +96,12 @@ impl<T: Clone + Send + 'static> Topic<T> {
 
     /// Subscribes `recipient` to future messages. A recipient that is gone is unsubscribed
     /// automatically, at the latest by the next publish.
+    ///
+    /// The subscription of an actor belongs to its address, and lasts through restarts. If an equal
+    /// recipient is already subscribed, the new subscription and its policy replace the earlier ones,
+    /// and no message is lost or repeated. An actor can therefore subscribe each time it starts.
     pub fn subscribe(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscription<T> {
-        Subscription {
-            topic: self.inner.clone(),
-            subscriber: self.inner.add(recipient, slow),
-        }
+        self.inner.add(recipient, slow)
     }
 
     /// How many subscribers there are.
@@ -162,16 +163,22 @@ impl<T: Clone + Send + 'static> Topic<T> {
 impl<T: Send + 'static> Inner<T> {
     /// Adds a subscriber. It occasionally removes ended ones, because the next publish may be a long
     /// time away.
-    fn add(&self, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscriber<T> {
+    fn add(self: &Arc<Self>, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscription<T> {
         let mut subscribers = self.subscribers.locked();
         let gone = subscribers.remove_gone();
         let subscriber = subscribers.add(recipient, slow);
+        let generation = subscriber.status.generation();
         drop(subscribers);
 
+        subscriber.status.wake_replaced();
         for subscriber in gone {
             subscriber.status.end();
         }
-        subscriber
+        Subscription {
+            topic: self.clone(),
+            subscriber,
+            generation,
+        }
     }
 }
 
@@ -202,23 +209,35 @@ impl<T> fmt::Debug for Topic<T> {
 pub struct Subscription<T> {
     topic: Arc<Inner<T>>,
     subscriber: Subscriber<T>,
+    generation: u64,
 }
 
 impl<T> Subscription<T> {
-    /// Ends the subscription, or returns false if it had already ended. Queued messages are still
-    /// handled, and publishers stop waiting for this subscriber.
+    /// Ends the subscription, or returns false if it had already ended or was replaced. Queued
+    /// messages are still handled, and publishers stop waiting for this subscriber.
     pub fn unsubscribe(&self) -> bool {
-        self.topic.remove(&self.subscriber)
+        let Subscriber { number, status, .. } = &self.subscriber;
+        let mut subscribers = self.topic.subscribers.locked();
+        if status.generation() != self.generation {
+            return false;
+        }
+        let removed = subscribers.remove(*number);
+        drop(subscribers);
+
+        status.end();
+        removed.is_some()
     }
 
-    /// Resolves when the subscription has ended.
+    /// Resolves when the subscription has ended or was replaced.
     #[doc(hidden)]
     pub fn ended(&self) -> impl Future<Output = ()> + use<T> {
         let status = self.subscriber.status.clone();
-        async move { status.ended().await }
+        let generation = self.generation;
+        async move { status.ended_or_replaced(generation).await }
     }
 
-    /// How many messages this subscriber missed.
+    /// How many messages this subscriber missed, including under the subscriptions that this one
+    /// replaced.
     #[must_use]
     pub fn missed(&self) -> u64 {
         self.subscriber.status.missed.load(Ordering::Relaxed)

@@ -28,26 +28,50 @@ pub(super) struct Subscriber<T> {
     pub(super) status: Arc<Status>,
 }
 
-/// What a subscription reads.
+/// The state that a subscriber shares with its subscriptions.
 #[derive(Default)]
 pub(super) struct Status {
     pub(super) missed: AtomicU64,
+    /// The number of subscriptions that were replaced, which identifies the current one. It changes
+    /// only under the lock of the subscribers.
+    generation: AtomicU64,
     has_ended: AtomicBool,
-    ended: Notify,
+    changed: Notify,
 }
 
 impl Status {
     pub(super) fn end(&self) {
         self.has_ended.store(true, Ordering::SeqCst);
-        self.ended.notify_waiters();
+        self.changed.notify_waiters();
     }
 
-    /// Waits until the subscription has ended.
+    pub(super) fn generation(&self) -> u64 {
+        self.generation.load(Ordering::SeqCst)
+    }
+
+    /// Wakes the tasks that wait for the end of a replaced subscription. Call it after the lock.
+    pub(super) fn wake_replaced(&self) {
+        self.changed.notify_waiters();
+    }
+
+    /// Waits until the subscriber was removed.
     pub(super) async fn ended(&self) {
-        // The future sees each `notify_waiters` after its creation, so no end is missed.
-        let ended = self.ended.notified();
-        if !self.has_ended.load(Ordering::SeqCst) {
-            ended.await;
+        self.ended_or(|| false).await;
+    }
+
+    /// Waits until the subscriber was removed, or the subscription of this generation was replaced.
+    pub(super) async fn ended_or_replaced(&self, generation: u64) {
+        self.ended_or(|| self.generation() != generation).await;
+    }
+
+    async fn ended_or(&self, is_over: impl Fn() -> bool) {
+        loop {
+            // The future sees each `notify_waiters` after its creation, so no change is missed.
+            let changed = self.changed.notified();
+            if self.has_ended.load(Ordering::SeqCst) || is_over() {
+                return;
+            }
+            changed.await;
         }
     }
 }
@@ -65,7 +89,8 @@ impl<T> Clone for Subscriber<T> {
 pub(super) struct Subscribers<T> {
     /// No page is empty.
     pages: BTreeMap<u64, Page<T>>,
-    count: usize,
+    /// The number of each subscriber, by the address of its recipient.
+    numbers: BTreeMap<usize, u64>,
     next_number: u64,
     /// The number of subscribers at which ended ones are next removed.
     looked_through_at: usize,
@@ -75,14 +100,14 @@ impl<T> Subscribers<T> {
     pub(super) fn new() -> Self {
         Self {
             pages: BTreeMap::new(),
-            count: 0,
+            numbers: BTreeMap::new(),
             next_number: 0,
             looked_through_at: FEW,
         }
     }
 
     pub(super) fn count(&self) -> usize {
-        self.count
+        self.numbers.len()
     }
 
     /// Returns the number that the next subscriber gets.
@@ -90,7 +115,15 @@ impl<T> Subscribers<T> {
         self.next_number
     }
 
+    /// Adds a subscriber, or replaces the subscription of an equal recipient.
     pub(super) fn add(&mut self, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscriber<T> {
+        // The subscriber keeps its number and status, so that publishes in progress still reach it.
+        if let Some(known) = self.find(&recipient) {
+            known.slow = slow;
+            known.status.generation.fetch_add(1, Ordering::SeqCst);
+            return known.clone();
+        }
+
         let subscriber = Subscriber {
             number: self.next_number,
             recipient,
@@ -98,10 +131,17 @@ impl<T> Subscribers<T> {
             status: Arc::default(),
         };
         self.next_number += 1;
-        self.count += 1;
+        self.numbers
+            .insert(subscriber.recipient.address(), subscriber.number);
         let page = self.pages.entry(subscriber.number / PAGE).or_default();
         Arc::make_mut(page).push(subscriber.clone());
         subscriber
+    }
+
+    fn find(&mut self, recipient: &Recipient<T>) -> Option<&mut Subscriber<T>> {
+        let number = *self.numbers.get(&recipient.address())?;
+        let page = Arc::make_mut(self.pages.get_mut(&(number / PAGE))?);
+        page.iter_mut().find(|other| other.number == number)
     }
 
     /// Removes a subscriber. It may be the last reference, so drop it after the lock.
@@ -114,7 +154,7 @@ impl<T> Subscribers<T> {
         if page.is_empty() {
             self.pages.remove(&(number / PAGE));
         }
-        self.count -= 1;
+        self.numbers.remove(&removed.recipient.address());
         Some(removed)
     }
 
@@ -128,7 +168,7 @@ impl<T> Subscribers<T> {
 impl<T: Send + 'static> Subscribers<T> {
     /// Removes the subscribers that are gone, whenever the count has doubled since the last time.
     pub(super) fn remove_gone(&mut self) -> Vec<Subscriber<T>> {
-        if self.count < self.looked_through_at {
+        if self.count() < self.looked_through_at {
             return Vec::new();
         }
         let all = self.pages.values().flat_map(|page| page.iter());
@@ -141,7 +181,7 @@ impl<T: Send + 'static> Subscribers<T> {
             .rev()
             .filter_map(|number| self.remove(*number));
         let removed = removed.collect();
-        self.looked_through_at = 2 * self.count + FEW;
+        self.looked_through_at = 2 * self.count() + FEW;
         removed
     }
 }
