@@ -6,6 +6,7 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
+use std::task::{Context, Wake, Waker};
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -168,6 +169,39 @@ async fn a_node_that_an_operator_declared_down_learns_of_it_and_stays_down() {
         b.down(&unknown).await,
         Err(CallError::Refused(CommandError::UnknownMember))
     );
+}
+
+#[tokio::test]
+async fn view_has_the_member_as_down_when_the_caller_is_woken() {
+    /// Reads the view as early as a caller on another thread could.
+    struct Caller {
+        node: AgentHandle,
+        seen: Mutex<Option<State>>,
+    }
+
+    impl Wake for Caller {
+        fn wake(self: Arc<Self>) {
+            *self.seen.lock().unwrap() = state_of(&self.node, "c");
+        }
+    }
+
+    let [a, _b, _c] = three().await;
+    let caller = Arc::new(Caller {
+        node: a.clone(),
+        seen: Mutex::default(),
+    });
+    let name = NodeName::new("c").unwrap();
+    let mut down = std::pin::pin!(a.down(&name));
+    let waker = Waker::from(caller.clone());
+    assert!(
+        down.as_mut()
+            .poll(&mut Context::from_waker(&waker))
+            .is_pending()
+    );
+
+    let seen = || *caller.seen.lock().unwrap();
+    until("the caller is woken", || seen().is_some()).await;
+    assert_eq!(seen(), Some(State::Down(DownReason::Operator)));
 }
 
 #[tokio::test]

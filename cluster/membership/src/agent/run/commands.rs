@@ -47,7 +47,7 @@ pub(in crate::agent) enum Command {
 }
 
 impl<T: DatagramTransport> Driver<T> {
-    /// Executes one command. The packets and events that it causes are left to the next `flush`.
+    /// Executes one command. The caller flushes the packets and events that remain.
     pub(super) fn obey(&mut self, command: Command) {
         let now = self.clock.now();
         match command {
@@ -64,7 +64,11 @@ impl<T: DatagramTransport> Driver<T> {
                 let _ = answer.send(outcome.map_err(CallError::Refused));
             }
             Command::Down(name, answer) => {
-                let _ = answer.send(self.machine.down(now, &name).map_err(CallError::Refused));
+                let outcome = self.machine.down(now, &name);
+
+                // The events update the view, which the caller may read as soon as it has the reply.
+                self.flush();
+                let _ = answer.send(outcome.map_err(CallError::Refused));
             }
             Command::Post(name, payload, answer) => {
                 let outcome = self.machine.post(now, &name, &payload);
