@@ -313,6 +313,11 @@ fn error_names_the_file_field_and_allowed_values() {
         ),
         (
             "[metadata]\nvalues = { a = 1 }",
+            "metadata.values.a",
+            "it has to be a string, but it is an integer",
+        ),
+        (
+            "[metadata]\nvalues = 1",
             "metadata.values",
             "a table of strings",
         ),
@@ -403,6 +408,7 @@ fn error_names_the_file_field_and_allowed_values() {
         ),
         (&long, "metadata", "at most 255 bytes"),
         (&large, "metadata", "at most 512"),
+        (&large, "metadata", "reserved for the longest addresses"),
         (
             "[partition]\npolicy = \"none\"",
             "partition.policy",

@@ -22,6 +22,9 @@ pub struct LinkConfig {
     pub message_bytes_max: usize,
     /// How much one other node may have in flight to one mailbox of this node. The default is 4096
     /// messages and 1 MiB.
+    ///
+    /// A value below [`Window::INITIAL`], which is 64 messages and 64 KiB, acts as that minimum. The
+    /// protocol lets a sender use that much before it has a response from the receiver.
     pub window: Window,
     /// The size of a link's send queue in bytes, above which senders wait. One message can exceed
     /// it. The default is 1 MiB.

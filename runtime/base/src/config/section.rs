@@ -156,17 +156,23 @@ impl Section {
         })
     }
 
-    /// Reads a table of strings.
+    /// Reads a table of strings. The error for an entry of another type names that entry.
     pub fn pairs(&mut self, name: &'static str) -> Result<Option<Vec<(String, String)>>, Error> {
-        self.typed(name, "a table of strings", |this, field| {
-            let Value::Table(fields) = &field.value else {
-                return Err(&field.value);
-            };
-            let pairs = fields.iter();
-            pairs
-                .map(|field| Ok((field.name.clone(), this.string_of(field)?)))
-                .collect()
-        })
+        let wanted = "a table of strings";
+        let Some(table) = self.typed(name, wanted, |this, field| this.nested(name, field))? else {
+            return Ok(None);
+        };
+
+        let pair = |entry: &Field| match table.string_of(entry) {
+            Ok(text) => Ok((entry.name.clone(), text)),
+            Err(value) => {
+                let wanted = "a string";
+                let found = value.type_name();
+                Err(table.error(&entry.name, Problem::Type { wanted, found }))
+            }
+        };
+        let pairs: Result<_, _> = table.fields.iter().map(pair).collect();
+        pairs.map(Some)
     }
 
     /// Reads a string and converts it with `parse`. `bound` describes what `parse` accepts.

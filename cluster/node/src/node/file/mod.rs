@@ -1,5 +1,8 @@
 //! Reads a node's configuration from a TOML file, with the same validation as in code.
 //!
+//! Only the limit of the metadata is stricter. A file is checked before the node's addresses are
+//! known, so the check reserves space for the longest ones.
+//!
 //! An omitted field keeps its default from [`NodeConfig`]. A lease, a gate or a custom partition
 //! policy can only be set in code. Secrets are in separate files that the file names. Relative
 //! paths start at the file's directory.
@@ -301,7 +304,7 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
     if let Err(error) = check_record(&record) {
         let (found, bound) = match error {
             MetadataError::TooLarge { bytes } => (
-                format!("{bytes} bytes with the node's addresses"),
+                format!("{bytes} bytes, including the space reserved for the longest addresses"),
                 format!("at most {RECORD_BYTES_MAX}"),
             ),
             MetadataError::TooLong => (
