@@ -303,8 +303,8 @@ impl OpenRefusal {
     /// Returns whether the refusal may be temporary.
     pub(crate) fn may_pass(self) -> bool {
         match self {
-            Self::UnknownTarget => true,
-            Self::WrongType | Self::WrongVersion { .. } | Self::TooManyChannels => false,
+            Self::UnknownTarget | Self::TooManyChannels => true,
+            Self::WrongType | Self::WrongVersion { .. } => false,
         }
     }
 }

@@ -37,8 +37,13 @@ const TIMEOUT_DEFAULT: Duration = Duration::from_secs(30);
 /// [`RemoteRef::deliver`](crate::RemoteRef::deliver). Nothing is sent before it is awaited.
 ///
 /// The delivery succeeds when the actor's handler has returned `Ok` for the message. Until then it
-/// is retried with backoff if the link is lost, the actor is not exposed, its mailbox rejects the
-/// message, or its handler fails or panics. Resent messages have no order among each other.
+/// is retried with backoff if the link is lost, the actor is not exposed, the link has no free
+/// channel, the mailbox rejects the message, or the handler fails or panics. Resent messages have no
+/// order among each other.
+///
+/// The pauses shrink near the deadline, but not below
+/// [`backoff_min`](crate::LinkConfig::backoff_min). The delivery fails as soon as the remaining time
+/// is too short for a pause and another attempt.
 ///
 /// One boot of the receiving node drops duplicates of a message that is in the mailbox or has been
 /// handled. It therefore handles the message successfully at most once, even if the sending node
@@ -90,8 +95,8 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         self
     }
 
-    /// Sends attempts with backoff until one is acknowledged, an error is permanent, or the next
-    /// attempt would start after the deadline.
+    /// Sends attempts with backoff until one is acknowledged, an error is permanent, or no time is
+    /// left for another attempt.
     async fn run(self) -> Result<(), DeliveryError> {
         let of_context = self.context.as_ref().and_then(MessageContext::deadline);
         let deadline = self.deadline.into_iter().chain(of_context).min();
@@ -137,6 +142,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         loop {
             let context = context.clone().with_attempt(attempts);
             remembered.needs_release = true;
+            let attempted_at = Instant::now();
             let outcome = attempt(self.target, &payload, context, delivery, deadline).await;
             let Err(reason) = outcome else {
                 // An attempt on a lost link could still arrive, and must be recognized then.
@@ -164,17 +170,37 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
                 _ => false,
             };
 
-            let pause = peer.pause(attempts);
-            if is_final || Instant::now() + pause >= deadline {
+            let pause = next_pause(peer, attempts, attempted_at.elapsed(), deadline);
+            let Some(pause) = pause.filter(|_| !is_final) else {
                 return Err(if may_have_been_handled {
                     DeliveryError::Unknown { attempts, reason }
                 } else {
                     DeliveryError::NotHandled { attempts, reason }
                 });
-            }
+            };
             sleep(pause).await;
         }
     }
+}
+
+/// Returns the pause before the next attempt, or `None` if no time is left for that attempt.
+fn next_pause(
+    peer: &Peer,
+    attempts: u32,
+    last_attempt: Duration,
+    deadline: Instant,
+) -> Option<Duration> {
+    let remaining = deadline.saturating_duration_since(Instant::now());
+    let backoff = peer.pause(attempts);
+    if backoff < remaining {
+        return Some(backoff);
+    }
+
+    // The other half is left for the response. An attempt that the deadline cuts off would turn a
+    // certain refusal into an unknown outcome.
+    let half = remaining / 2;
+    let backoff_min = peer.pause(1);
+    (half >= backoff_min.max(last_attempt)).then_some(half)
 }
 
 /// The receiver's record of a delivery. If this guard is dropped, the record is released later.

@@ -337,6 +337,51 @@ async fn endless_backoff_ends_a_delivery_after_one_attempt() {
     ));
 }
 
+#[tokio::test(start_paused = true)]
+async fn delivery_is_retried_until_shortly_before_its_deadline() {
+    let network = Network::new();
+    let a = network.start("a", LinkConfig::default());
+    let b = network.start("b", LinkConfig::default());
+    let late = a.remote(&b, "late");
+    let deliver = || late.deliver(Msg::Note(1)).timeout(Duration::from_secs(3));
+
+    // The last attempt leaves time for its refusal to arrive.
+    let refused = deliver().await;
+    assert!(
+        matches!(refused, Err(DeliveryError::NotHandled { .. })),
+        "{refused:?}"
+    );
+
+    let expose = async {
+        sleep(Duration::from_millis(2700)).await;
+        b.expose("late", Recorder::default());
+    };
+    assert_eq!(tokio::join!(deliver().into_future(), expose).0, Ok(()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn delivery_is_retried_until_the_receiver_has_a_free_channel() {
+    let network = Network::new();
+    let a = network.start("a", LinkConfig::default());
+    let one_channel = LinkConfig {
+        channels_max: 1,
+        ..LinkConfig::default()
+    };
+    let b = network.start("b", one_channel);
+    let [first, second] = ["first", "second"].map(|name| {
+        b.expose(name, Recorder::default());
+        a.remote(&b, name)
+    });
+    first.deliver(Msg::Note(1)).await.unwrap();
+
+    let free_channel = async {
+        sleep(Duration::from_millis(300)).await;
+        drop(first);
+    };
+    let delivery = second.deliver(Msg::Note(2)).into_future();
+    assert_eq!(tokio::join!(delivery, free_channel).0, Ok(()));
+}
+
 /// Sends the first attempt of a delivery, and drops it.
 fn abandon(delivery: impl IntoFuture) {
     let delivery = std::pin::pin!(delivery.into_future());

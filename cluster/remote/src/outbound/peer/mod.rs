@@ -55,7 +55,7 @@ use crate::{
     },
     counters::{LinkCount, LinkCounters, WARNING_INTERVAL},
     error::{LinkError, RemoteAskError},
-    frame::{Frame, Nack, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
+    frame::{Frame, Nack, OpenRefusal, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
     inbound::deliveries::DeliveryId,
     lane::Lane,
     links::Shared,
@@ -627,6 +627,12 @@ impl Peer {
                 let nacked = self.close_refused(channel, RefusedAt::Open).sent;
                 self.counters.add(LinkCount::MessagesNacked, nacked);
                 let note = RemoteAskError::NotOpened(reason);
+
+                // As at this node's own limit, a channel without a reference gives way. It would
+                // otherwise stay open, and each retry would be refused too.
+                if reason == OpenRefusal::TooManyChannels {
+                    self.locked().close_longest_idle();
+                }
 
                 // Replies can carry only an `AskError`. A remote ask returns the more precise note
                 // instead.

@@ -273,7 +273,7 @@ impl State {
     }
 
     /// Closes the longest-idle channel that is not still writing a fragmented message.
-    fn close_longest_idle(&mut self) {
+    pub(super) fn close_longest_idle(&mut self) {
         let is_quiet = |slot: &ChannelId| {
             let channel = self.channels.get(*slot);
             channel.is_none_or(|channel| !channel.is_sending_large)
