@@ -293,6 +293,10 @@ where
             }
         }
         writer.end();
+
+        // Unlike dropping the receiver, this also waits for a job that is being sent, and drops it.
+        jobs.close();
+        while jobs.recv().await.is_some() {}
     };
     (disk, task)
 }

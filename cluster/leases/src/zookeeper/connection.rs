@@ -156,7 +156,8 @@ impl Connection {
         };
         let ended = "the connection was closed";
         self.requests.send(sent).await.map_err(|_| ended)?;
-        answered.await.map_err(|_| ended.into())
+        let answer = task::reply_unless_closed(answered, self.requests.closed()).await;
+        answer.ok_or_else(|| ended.into())
     }
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tokio::sync::broadcast::error::{RecvError, TryRecvError};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
+use treewarden_base::task;
 
 use super::error::CallError;
 use super::run::Command;
@@ -416,16 +417,8 @@ impl AgentHandle {
     }
 
     /// Waits until the driver has replied to a queued command, or has stopped.
-    ///
-    /// A command that races with the stop can enter the queue after the driver has dropped it. That
-    /// command, and with it the sender of the reply, then lives as long as this handle.
-    async fn wait_for_reply<R>(&self, mut answer: oneshot::Receiver<R>) -> Result<R, CallError> {
-        let reply = tokio::select! {
-            biased;
-            reply = &mut answer => reply.ok(),
-            // The driver may have replied and stopped since the first branch was polled.
-            () = self.commands.closed() => answer.try_recv().ok(),
-        };
+    async fn wait_for_reply<R>(&self, answer: oneshot::Receiver<R>) -> Result<R, CallError> {
+        let reply = task::reply_unless_closed(answer, self.commands.closed()).await;
         reply.ok_or(CallError::Stopped)
     }
 }

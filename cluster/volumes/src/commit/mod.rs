@@ -67,8 +67,8 @@ impl Shared {
         };
         // If the task has stopped, `done` is dropped.
         let _ = queue.send(write);
-        let written = written.await;
-        written.unwrap_or_else(|_| Err(CallError::shut_down()))
+        let written = task::reply_unless_closed(written, queue.closed()).await;
+        written.unwrap_or_else(|| Err(CallError::shut_down()))
     }
 }
 

@@ -8,6 +8,7 @@
 //! clippy rejects tokio's own functions.
 
 mod detached;
+mod reply;
 
 use std::any::Any;
 use std::future::poll_fn;
@@ -19,6 +20,7 @@ use tokio::runtime::Handle;
 use tokio::task::{AbortHandle, JoinError, JoinHandle};
 
 pub use self::detached::{Crashes, detach, detach_on, reporting};
+pub use self::reply::reply_unless_closed;
 
 pub(crate) type AnyOutput = Box<dyn Any + Send>;
 

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, Weak};
 
 use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
+use treewarden_base::task;
 use treewarden_runtime::Failure;
 
 use super::status::{EventId, ProjectionFailure, Status};
@@ -152,7 +153,8 @@ impl Status {
         let (reply, outcome) = oneshot::channel();
         let sent = self.commands.send(Command { request, reply }).await;
         sent.map_err(|_| ProjectionError::NotRunning)?;
-        outcome.await.map_err(|_| ProjectionError::NotRunning)?
+        let outcome = task::reply_unless_closed(outcome, self.commands.closed()).await;
+        outcome.ok_or(ProjectionError::NotRunning)?
     }
 
     pub(super) fn check_failing_at(&self, event: &EventId) -> Result<(), ProjectionError> {
