@@ -1,11 +1,12 @@
 //! Actors of the ractor crate as children, tested against the real crate.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, ActorRuntime, SpawnErr};
 use tokio::sync::mpsc;
-use treewarden_runtime::{ExitReason, System};
+use treewarden_runtime::{Dispatcher, ExitReason, System};
 use treewarden_supervisor::{Child, Restart, Shutdown, Supervisor, Tree};
 
 /// A `String` is a valid message with and without ractor's `cluster` feature, so these tests run
@@ -366,4 +367,38 @@ async fn hanging_actor_is_killed_after_the_failure_of_its_helper() {
     helper.send_message("fail".to_owned()).unwrap();
     assert_eq!(world.next().await, "started");
     assert!(world.last_exit().unwrap().to_string().contains("no luck"));
+}
+
+#[test]
+fn abandoned_start_never_calls_its_factory() {
+    let paused_runtime = || {
+        let mut builder = tokio::runtime::Builder::new_current_thread();
+        builder.enable_all().start_paused(true).build().unwrap()
+    };
+    let (main, stalled) = (paused_runtime(), paused_runtime());
+    let was_called = Arc::new(AtomicBool::new(false));
+    let note = was_called.clone();
+    let child = Child::ractor("puppet", move |_: ActorCell| {
+        note.store(true, Ordering::SeqCst);
+        std::future::pending::<Result<ActorCell, SpawnErr>>()
+    })
+    .dispatcher(Dispatcher::Dispatcher("stalled".into()));
+
+    // No thread drives the child's runtime yet, so the shutdown abandons the start before it has begun.
+    main.block_on(async {
+        let system = System::builder("test")
+            .dispatcher("stalled", stalled.handle().clone())
+            .build();
+        let supervisor = Supervisor::one_for_one("app")
+            .report_hung_after(Duration::from_secs(1))
+            .abandon_hung_on_shutdown();
+        let tree = supervisor.start(&system).await.unwrap();
+        let starting = tokio::time::timeout(Duration::from_secs(1), tree.start_child(child));
+        assert!(starting.await.is_err());
+        let stopping = tokio::time::timeout(Duration::from_secs(60), tree.shutdown());
+        assert!(!stopping.await.unwrap().is_clean());
+    });
+
+    stalled.block_on(async { tokio::time::sleep(Duration::from_secs(60)).await });
+    assert!(!was_called.load(Ordering::SeqCst));
 }

@@ -27,7 +27,7 @@ use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure};
 
 use super::command::{ChildCommand, CommandSender};
-use super::incarnation::{IncarnationReporter, Turns, next_command};
+use super::incarnation::{IncarnationReporter, Turns, is_killed, next_command};
 use super::task::poll_caught;
 use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
@@ -193,6 +193,10 @@ async fn start(
     sentinel: &ActorCell,
     commands: &mut watch::Receiver<ChildCommand>,
 ) -> Result<ActorCell, ExitReason> {
+    if is_killed(commands) {
+        return Err(ExitReason::Killed);
+    }
+
     let made = contain(|| (factory.locked())(sentinel.clone()));
     let mut starting = Some(made.map_err(ExitReason::Panicked)?);
     tokio::select! {
