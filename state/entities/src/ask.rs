@@ -5,11 +5,13 @@
 
 use std::fmt;
 use std::future::Future;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio::sync::oneshot;
+use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, timeout_at};
 use treewarden_runtime::plumbing::guest::Travelling;
 use treewarden_runtime::{AskError, MessageContext, Reply, TellError};
@@ -319,11 +321,14 @@ where
                 return answer.await.unwrap_or(Err(AskError::NoReply));
             };
 
-            match timeout_at(deadline, entities.send(hash, envelope)).await {
-                Ok(sent) => sent.map_err(not_sent)?,
-                // The request was never queued.
-                Err(_) => return Err(AskError::Expired),
-            }
+            // Another thread can queue the request between its last poll and the check of the timer,
+            // so it is polled once more. If it is queued after that, the host discards it as expired.
+            let mut sending = pin!(entities.send(hash, envelope));
+            let sent = match timeout_at(deadline, &mut sending).await {
+                Ok(sent) => Some(sent),
+                Err(_) => unconstrained(sending).now_or_never(),
+            };
+            sent.ok_or(AskError::Expired)?.map_err(not_sent)?;
 
             // The request was sent, so a timeout here leaves open whether it is handled.
             match timeout_at(deadline, &mut answer).await {

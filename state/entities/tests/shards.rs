@@ -399,3 +399,47 @@ async fn entity_that_is_down_on_a_crowded_host_leaves_no_counts() {
     let failed = Err(Failure::msg("as told"));
     assert_eq!(close_on_crowded_host(failed, 15 * SECOND).await, [0.0; 3]);
 }
+
+/// Takes each message one second after it was told, just after its sender has polled for it.
+struct Late(Others);
+
+impl RemoteShards<u32, Msg> for Late {
+    fn tell(&self, letter: Envelope<u32, Msg>) -> Telling<'_, Msg> {
+        Box::pin(async move {
+            tokio::time::sleep(SECOND).await;
+            let told = self.0.try_tell(letter);
+            tokio::task::yield_now().await;
+            told
+        })
+    }
+
+    fn try_tell(&self, letter: Envelope<u32, Msg>) -> Result<(), TellError<Msg>> {
+        Err(TellError::Full(letter.message))
+    }
+
+    fn hand_over(&self, shard: ShardId, letters: Vec<Envelope<u32, Msg>>) {
+        self.0.hand_over(shard, letters);
+    }
+
+    fn opened(&self, shard: ShardId) -> Vec<Envelope<u32, Msg>> {
+        self.0.opened(shard)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn ask_that_is_sent_at_its_deadline_is_not_safe_to_retry() {
+    let log = Log::default();
+    let others = Others::default();
+    let (entities, child) = kind(&log, 0).child_with(Arc::new(Late(others.clone())));
+    let puppets = start(log, entities, child).await;
+
+    let sent = puppets.entities.ask(&1, Msg::Token).timeout(SECOND).await;
+    assert_eq!((sent, others.take().len()), (Err(AskError::Timeout), 1));
+
+    let unsent = puppets
+        .entities
+        .ask(&1, Msg::Token)
+        .timeout(SECOND / 2)
+        .await;
+    assert_eq!((unsent, others.take().len()), (Err(AskError::Expired), 0));
+}
