@@ -4,6 +4,7 @@
 //! is logged at each power of ten, with the first warning of the next period, and when the tree
 //! ends. This needs no timer. Events and counters are not limited.
 
+use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use treewarden_base::sync::MutexExt;
 const PERIOD: Duration = Duration::from_secs(60);
 /// The number of warnings of one kind that are logged in each period.
 const LOGGED_MAX: u64 = 10;
-/// The number of kinds that are counted in each period. A further kind replaces one that has
+/// The number of kinds that are counted in each period. A further kind replaces those that have
 /// not repeated. If all have, it is always logged.
 const KINDS_MAX: usize = 256;
 
@@ -28,26 +29,27 @@ pub(crate) fn without_numbers(path: &str) -> String {
 
 /// The recent warnings of one tree.
 #[derive(Default)]
-pub(crate) struct Repeats(Mutex<Vec<Repeated>>);
+pub(crate) struct Repeats(Mutex<Period>);
 
-#[derive(Clone)]
-struct Repeated {
-    path: String,
-    what: &'static str,
-    since: Instant,
-    count: u64,
+#[derive(Default)]
+struct Period {
+    /// The time of the first warning. All kinds share one period.
+    since: Option<Instant>,
+    counts: BTreeMap<Kind, u64>,
 }
 
-impl Repeated {
-    fn is_at_power_of_ten(&self) -> bool {
-        self.count == 10_u64.pow(self.count.ilog10())
-    }
+/// The warnings that are counted together.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Kind {
+    /// The path without its numbers.
+    path: String,
+    what: &'static str,
+}
 
-    fn log(&self) {
-        let Repeated {
-            path, what, count, ..
-        } = self;
-        if *count > LOGGED_MAX {
+impl Kind {
+    fn log(&self, count: u64) {
+        let Kind { path, what } = self;
+        if count > LOGGED_MAX {
             tracing::warn!(
                 path,
                 count,
@@ -57,55 +59,55 @@ impl Repeated {
     }
 }
 
+fn is_power_of_ten(count: u64) -> bool {
+    count == 10_u64.pow(count.ilog10())
+}
+
+impl Period {
+    /// Counts a warning, and returns the count of its kind.
+    fn count(&mut self, kind: &Kind) -> u64 {
+        self.since.get_or_insert_with(Instant::now);
+        if let Some(count) = self.counts.get_mut(kind) {
+            *count += 1;
+            return *count;
+        }
+
+        if self.counts.len() == KINDS_MAX {
+            self.counts.retain(|_, count| *count > 1);
+        }
+        if self.counts.len() < KINDS_MAX {
+            self.counts.insert(kind.clone(), 1);
+        }
+        1
+    }
+}
+
 impl Repeats {
     /// Counts a warning, and returns whether the caller should log it.
-    ///
-    /// A *kind* of warning is the pair of `what` and the path without its numbers.
     pub(crate) fn admit(&self, path: &str, what: &'static str) -> bool {
-        // All kinds share one period, which begins with the oldest entry.
-        let is_over = |oldest: &Repeated| oldest.since.elapsed() >= PERIOD;
-        if self.0.locked().first().is_some_and(is_over) {
+        let since = self.0.locked().since;
+        if since.is_some_and(|since| since.elapsed() >= PERIOD) {
             self.summarize();
         }
 
         let path = without_numbers(path);
-        let mut kinds = self.0.locked();
-        let Some(known) = kinds
-            .iter_mut()
-            .find(|known| known.what == what && known.path == path)
-        else {
-            // The first entry stays, because it marks the beginning of the period.
-            if kinds.len() == KINDS_MAX
-                && let Some(single) = (1..KINDS_MAX).find(|at| kinds[*at].count == 1)
-            {
-                kinds.remove(single);
-            }
-            if kinds.len() < KINDS_MAX {
-                kinds.push(Repeated {
-                    path,
-                    what,
-                    since: Instant::now(),
-                    count: 1,
-                });
-            }
-            return true;
-        };
-        known.count += 1;
+        let kind = Kind { path, what };
+        let count = self.0.locked().count(&kind);
 
         // A subscriber is the user's code, so it runs outside the lock.
-        let known = known.clone();
-        drop(kinds);
-        if known.is_at_power_of_ten() {
-            known.log();
+        if is_power_of_ten(count) {
+            kind.log(count);
         }
-        known.count <= LOGGED_MAX
+        count <= LOGGED_MAX
     }
 
     /// Logs the counts that have not been logged yet, and begins a new period.
     pub(crate) fn summarize(&self) {
-        let kinds = std::mem::take(&mut *self.0.locked());
-        for kind in kinds.iter().filter(|kind| !kind.is_at_power_of_ten()) {
-            kind.log();
+        let period = std::mem::take(&mut *self.0.locked());
+        for (kind, count) in period.counts {
+            if !is_power_of_ten(count) {
+                kind.log(count);
+            }
         }
     }
 }
