@@ -397,17 +397,11 @@ pub(crate) async fn serve(
         store = replica.open_with(term.epoch, options) => store.map_err(Failure::from)?,
         () = cx.cancelled() => return Ok(()),
     };
-    let mut tree = TreeGuard::new(make(&store, term).launch(cx.system())?);
+    let mut tree = TreeGuard::new(make(&store, term).launch_owned(cx.system())?);
     cx.ready();
     let ended = tokio::select! {
         reason = tree.ended() => {
-            // A shutdown of the system stops the tree ahead of this child, which is no failure.
-            if cx.system().is_closed() {
-                cx.cancelled().await;
-                Ok(())
-            } else {
-                Err(Failure::msg(format!("the tree of the store has stopped: {reason}")))
-            }
+            Err(Failure::msg(format!("the tree of the store has stopped: {reason}")))
         }
         () = cx.cancelled() => Ok(()),
     };

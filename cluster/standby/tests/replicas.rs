@@ -469,12 +469,38 @@ async fn replica_serves_others_until_a_system_shutdown_reaches_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn system_shutdown_stops_the_service_after_its_later_siblings() {
+    let directory = temp_dir();
+    let a = node("a", &[]).await;
+    let system = a.system().clone();
+    let (report, mut reports) = tokio::sync::mpsc::unbounded_channel();
+    let user = at_stop(move || {
+        let report = report.clone();
+        let ledger = system.actor::<Msg>("/ledger-service/actor");
+        async move {
+            let numbers = ledger.unwrap().ask(Msg::All).await;
+            report.send(numbers.is_ok()).unwrap();
+        }
+    });
+
+    let replica = Replica::new(a.clone(), "orders", directory.path());
+    let config = SingletonConfig::new(Duration::from_secs(1));
+    let child = replica.child(config, |store, _| ledger_service(store));
+    let app = Supervisor::one_for_one("app").child(child).child(user);
+    let _tree = app.start(a.system()).await.unwrap();
+    ask(&a, Msg::All).await;
+
+    soon(a.system().shutdown()).await;
+    assert_eq!(reports.try_recv(), Ok(true));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn system_shutdown_does_not_restart_the_primary() {
     let directory = temp_dir();
     let a = node("a", &[]).await;
     let system = a.system().clone();
 
-    // The shutdown reaches such a helper after the store's tree, and before the replica.
+    // The shutdown waits for such a helper before it reaches the replica.
     let helpers = Arc::new(Mutex::new(Vec::new()));
     let launched = helpers.clone();
     let make = move |store: &Store, _| {
