@@ -154,7 +154,7 @@ pub struct ShutdownReport {
     /// [`unfinished`](Self::unfinished). The others do not make the report unclean.
     pub dropped: Vec<Arc<str>>,
     /// The children that did not get their shutdown time, so that their work may be lost. Each was
-    /// waiting for its restart, or was dropped because of a failure or a kill.
+    /// waiting for its restart, was not started, or was dropped because of a failure or a kill.
     pub unfinished: Vec<Arc<str>>,
     /// Whether the supervisor itself gave up. With `Escalation::Shutdown`, `reason` is orderly.
     pub(crate) has_given_up: bool,
