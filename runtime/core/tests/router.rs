@@ -1110,3 +1110,10 @@ async fn waiting_tell_leaves_a_crashed_worker_only_for_another_one() {
         assert!(matches!(told, Ok(Ok(()))), "{has_substitute}");
     }
 }
+
+#[test]
+fn router_can_be_used_inside_catch_unwind() {
+    let router: Router<u8> = Router::builder(Routing::RoundRobin).build();
+    assert!(std::panic::catch_unwind(|| router.clone()).is_ok());
+    assert!(std::panic::catch_unwind(move || drop(router)).is_ok());
+}

@@ -44,6 +44,7 @@ use std::{
     fmt,
     future::Future,
     hash::Hash,
+    panic::{RefUnwindSafe, UnwindSafe},
     sync::{Arc, PoisonError, RwLock, RwLockWriteGuard},
     time::Duration,
 };
@@ -112,6 +113,10 @@ pub struct Router<M> {
     /// What maintains the list of workers; see [`with_owner`](Self::with_owner).
     owner: Option<Arc<dyn Send + Sync>>,
 }
+
+// The owner is only dropped, and must not take these traits away from the released type.
+impl<M> UnwindSafe for Router<M> {}
+impl<M> RefUnwindSafe for Router<M> {}
 
 struct Inner<M> {
     balancer: Balancer,
