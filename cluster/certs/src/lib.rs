@@ -29,6 +29,7 @@ mod secret;
 mod spread;
 
 use std::{
+    collections::BTreeSet,
     fmt, fs,
     io::{self, Write},
     path::{Path, PathBuf},
@@ -204,7 +205,8 @@ fn params(common_name: &str, validity: Validity) -> CertificateParams {
 pub struct Plan {
     /// The directory. It is created if necessary.
     pub dir: PathBuf,
-    /// The cluster's name. `None` uses the name recorded in the directory, or `dev`.
+    /// The cluster's name. `None` uses the name recorded in the directory: in the file `cluster`,
+    /// or else in the node certificates. Without either, the name is `dev`.
     pub cluster: Option<String>,
     /// The names of the nodes.
     pub nodes: Vec<String>,
@@ -221,11 +223,15 @@ const CLUSTER_DEFAULT: &str = "dev";
 /// A node that has a certificate is skipped, even without its key, which may have been moved to
 /// that node. To replace a lost key, remove the certificate too.
 ///
+/// If `gossip.key` is missing beside node certificates, the function creates a new key and logs a
+/// warning, because the running nodes do not have that key.
+///
 /// # Errors
 ///
 /// Fails if a name is invalid, if a file that is needed to issue certificates is invalid, or if a
 /// file cannot be written. It also fails if the directory has node certificates, but not the key of
-/// their CA. The files that were written before the error are kept.
+/// their CA, or if `gossip.key` or the certificate of a node in the plan is empty. The files that
+/// were written before the error are kept.
 pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
     let in_dir = |name: &str| plan.dir.join(name);
     let recorded_name = match text::read(&in_dir("cluster")) {
@@ -249,7 +255,7 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
             });
         }
         (Some(cluster), _) | (None, Some(cluster)) => cluster.clone(),
-        (None, None) => CLUSTER_DEFAULT.to_owned(),
+        (None, None) => cluster_of_certificates(&plan.dir)?,
     };
 
     // All names are checked before the first file is written. That of the cluster is recorded even
@@ -265,6 +271,12 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
             node => Identity::new(&cluster, node).map_err(CertsError::Name),
         })
         .collect::<Result<_, _>>()?;
+
+    // These files are skipped without being read, so an empty one would count as complete.
+    check_not_empty(&in_dir("gossip.key"))?;
+    for node in &plan.nodes {
+        check_not_empty(&in_dir(&format!("{node}.pem")))?;
+    }
 
     create_directory(&plan.dir).map_err(|source| CertsError::Write {
         path: plan.dir.clone(),
@@ -322,6 +334,7 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
     if !in_dir("gossip.key").exists() {
         let key = Key::generate().map_err(CertsError::Key)?;
         put("gossip.key", &format!("{}\n", key.to_hex()), Access::Owner)?;
+        warn_if_gossip_key_is_lost(&plan.dir, &cluster);
     }
 
     // `spread` shortens a validity by up to a tenth, to avoid the day on which another certificate
@@ -369,13 +382,66 @@ fn node_certificates(dir: &Path) -> impl Iterator<Item = (PathBuf, Vec<u8>)> {
     })
 }
 
+/// Returns the cluster that a node certificate names.
+fn cluster_of(certificate: Vec<u8>) -> Option<String> {
+    Some(Identity::of_certificate(&certificate.into()).ok()?.cluster)
+}
+
+/// Returns the path of one node certificate of the cluster, if `dir` has any.
+fn any_certificate_of(dir: &Path, cluster: &str) -> Option<PathBuf> {
+    node_certificates(dir).find_map(|(path, der)| (cluster_of(der)? == cluster).then_some(path))
+}
+
+/// Returns the cluster of the node certificates in `dir`, or the default if there are none.
+fn cluster_of_certificates(dir: &Path) -> Result<String, CertsError> {
+    let clusters = node_certificates(dir).filter_map(|(_, der)| cluster_of(der));
+    let distinct = Vec::from_iter(BTreeSet::from_iter(clusters));
+    match &distinct[..] {
+        [] => Ok(CLUSTER_DEFAULT.to_owned()),
+        [cluster] => Ok(cluster.clone()),
+        several => {
+            let said = format!(
+                "it is missing, and the node certificates belong to several clusters ({}); specify \
+                 the name of the cluster",
+                several.join(", ")
+            );
+            Err(CertsError::Read {
+                path: dir.join("cluster"),
+                source: io::Error::new(io::ErrorKind::NotFound, said),
+            })
+        }
+    }
+}
+
+/// Fails if the file is empty, which happens if a run is killed right after it creates the file.
+fn check_not_empty(path: &Path) -> Result<(), CertsError> {
+    if !fs::metadata(path).is_ok_and(|file| file.is_file() && file.len() == 0) {
+        return Ok(());
+    }
+    let said = "it is empty; restore it, or remove it so that a new one is created";
+    Err(CertsError::Read {
+        path: path.to_owned(),
+        source: io::Error::new(io::ErrorKind::InvalidData, said),
+    })
+}
+
+/// Logs a warning about a new gossip key if `dir` has a node certificate of the cluster.
+///
+/// This is not an error, because an operator may remove the key to replace it, or keep it elsewhere.
+fn warn_if_gossip_key_is_lost(dir: &Path, cluster: &str) {
+    if any_certificate_of(dir, cluster).is_some() {
+        tracing::warn!(
+            path = %dir.join("gossip.key").display(),
+            "created a new gossip key beside existing node certificates; a node with this key cannot \
+             join the nodes that use the previous one, so copy the file from one of them unless you \
+             are replacing the key"
+        );
+    }
+}
+
 /// Fails if `dir` has a node certificate of the cluster, which a new CA would make unusable.
 fn check_no_ca_is_lost(dir: &Path, cluster: &str) -> Result<(), CertsError> {
-    let orphan = node_certificates(dir).find_map(|(path, der)| {
-        let identity = Identity::of_certificate(&der.into()).ok()?;
-        (identity.cluster == cluster).then_some(path)
-    });
-    let Some(orphan) = orphan else {
+    let Some(orphan) = any_certificate_of(dir, cluster) else {
         return Ok(());
     };
     let said = format!(

@@ -5,6 +5,7 @@
 
 mod actions;
 mod calls;
+mod certificates;
 mod consensus_hint;
 mod containment;
 #[cfg(feature = "secret")]
