@@ -259,3 +259,15 @@ async fn recipient_that_subscribes_again_gets_each_message_once() {
     assert!(latest.unsubscribe());
     until(&b, "the end of the subscription", count("~topic/news", 0)).await;
 }
+
+#[tokio::test]
+async fn overview_escapes_only_the_control_characters_of_a_name() {
+    let (node, greeter) = start("a", &[]).await;
+    let name = "O'Brien \"x\" dom\\user\t\n";
+    node.groups().register(name, &greeter).unwrap();
+
+    let actions = node.system().actions_at("directory");
+    let order = treewarden_runtime::ActionOrder::by("eve");
+    let overview = actions[0].act(order).await.unwrap();
+    assert_eq!(overview, "name\tO'Brien \"x\" dom\\user\\t\\n\ta\n");
+}

@@ -40,7 +40,7 @@ pub(super) fn offer(node: &Arc<Inner>) {
 fn overview(node: &Inner) -> String {
     let mut text = String::new();
     let mut line = |kind: &str, name: &str, state: &str| {
-        let _ = writeln!(text, "{kind}\t{}\t{state}", name.escape_debug());
+        let _ = writeln!(text, "{kind}\t{}\t{state}", escaped(name));
     };
 
     // Links to a member that gossip cannot reach are expected to fail.
@@ -85,6 +85,20 @@ fn overview(node: &Inner) -> String {
     }
     if omitted > 0 {
         line("omitted", "name", &omitted.to_string());
+    }
+    text
+}
+
+/// Escapes the control characters of a name, which include the separators of fields and lines.
+/// Readers show the result as it is, so all other characters stay unchanged.
+fn escaped(name: &str) -> String {
+    let mut text = String::with_capacity(name.len());
+    for character in name.chars() {
+        if character.is_control() {
+            text.extend(character.escape_debug());
+        } else {
+            text.push(character);
+        }
     }
     text
 }
