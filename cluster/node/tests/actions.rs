@@ -73,8 +73,11 @@ async fn reload_action_previews_and_applies_changes() {
     let change = "metadata.roles: [\"orders\"] becomes [\"mail\"]";
     assert!(effect.contains(&format!("At once: {change}.")), "{effect}");
     assert!(effect.contains("Not before the next start: links.asks_max: the default becomes 7."));
-    assert_eq!(said, change);
+    let later = "after a restart: links.asks_max: the default becomes 7";
+    assert_eq!(said, format!("{change}; {later}"));
     assert_eq!(node.agent().metadata().roles, ["mail"]);
+    let (_, said) = act(&node, "node", "reload").await;
+    assert_eq!(said, format!("nothing changes now; {later}"));
     // An invalid file changes nothing.
     write("[metadata]\nrolls = ['x']\n");
     let reload = offered(&node, "node")
@@ -142,6 +145,18 @@ async fn reload_ends_a_drain_only_if_the_file_has_begun_it() {
     let drained = agent.change_metadata(|metadata| metadata.health_percent = 0);
     drained.await.unwrap();
     assert_eq!(reload(50).await, 0);
+
+    write(60);
+    let (effect, said) = act(&node, "node", "reload").await;
+    let change = "metadata.health_percent: 50 becomes 60";
+    let preview = format!("again. After an uncordon: {change}.");
+    assert!(effect.ends_with(&preview), "{effect}");
+    assert_eq!(
+        said,
+        format!("nothing changes now; after an uncordon: {change}")
+    );
+    node.uncordon().await.unwrap();
+    assert_eq!(agent.metadata().health_percent, 60);
 }
 
 #[cfg(feature = "file")]

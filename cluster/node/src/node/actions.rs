@@ -31,7 +31,7 @@ pub(super) fn offer(node: &Arc<Inner>) {
         }
         let mut offered = vec![service(&weak, &node), retire(&weak)];
         #[cfg(feature = "file")]
-        offered.extend(node.file.as_ref().map(|file| reload(&weak, file)));
+        offered.extend(node.file.as_ref().map(|file| reload(&weak, &node, file)));
         offered.extend(members);
         Some(offered)
     });
@@ -88,27 +88,16 @@ fn retire(weak: &Weak<Inner>) -> Action {
 /// Creates the action that reloads the node's file. Its description previews the changes. That is
 /// cheap, because the file is small and is read only when the actions are listed.
 #[cfg(feature = "file")]
-fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
+fn reload(weak: &Weak<Inner>, node: &Inner, file: &super::file::Kept) -> Action {
     let path = file.path().display();
 
-    // `look` reads the file, and compares it with the values in effect. Only the changes in the
-    // `metadata` section apply at once.
     let effect = match file.look() {
         Err(error) => {
             format!("Reads {path} again. The file is invalid, so nothing would change: {error}")
         }
         Ok(version) => {
-            let lines = |what: &str, lines: &[String]| match lines {
-                [] => String::new(),
-                lines => format!(" {what}: {}.", lines.join("; ")),
-            };
-            let at_once = lines("At once", &version.at_once);
-            let later = lines("Not before the next start", &version.with_next_start);
-            if at_once.is_empty() && later.is_empty() {
-                format!("Reads {path} again. Nothing in it has changed.")
-            } else {
-                format!("Reads {path} again.{at_once}{later}")
-            }
+            let changes = file.changes(&version, &node.agent.metadata());
+            format!("Reads {path} again. {}", changes.preview())
         }
     };
 
@@ -122,13 +111,13 @@ fn reload(weak: &Weak<Inner>, file: &super::file::Kept) -> Action {
             // A concurrent reload would compare the file with a version that is being replaced.
             let _turn = node.reload_turn.lock().await;
             let version = file.look()?;
-            let changed = match &version.at_once[..] {
-                [] => "nothing changes before the next start".into(),
-                lines => lines.join("; "),
-            };
 
             // The version is adopted only on success, so that a retry finds the same changes.
-            let change = |metadata: &mut _| file.apply(&version, metadata);
+            let mut changed = String::new();
+            let change = |metadata: &mut _| {
+                changed = file.changes(&version, metadata).result();
+                file.apply(&version, metadata);
+            };
             node.agent.change_metadata(change).await?;
             file.adopt(version);
             Ok(changed)

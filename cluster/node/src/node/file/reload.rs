@@ -22,6 +22,9 @@ use crate::membership::Metadata;
 /// The prefix of the fields that apply without a restart.
 const LIVE: &str = "metadata.";
 
+/// The one such field that a drain by the program overrides.
+const HEALTH: &str = "metadata.health_percent";
+
 /// The values of a file by their full names, as text.
 type Table = BTreeMap<String, String>;
 
@@ -48,9 +51,54 @@ impl fmt::Debug for Origin {
 pub(in crate::node) struct Version {
     table: Table,
     metadata: Metadata,
-    /// The changes that apply immediately, each with the old and the new value.
-    pub(in crate::node) at_once: Vec<String>,
-    pub(in crate::node) with_next_start: Vec<String>,
+}
+
+/// The changes of a [`Version`], by the time at which they apply. Each line has the old and the new
+/// value.
+#[derive(Default)]
+pub(in crate::node) struct Changes {
+    at_once: Vec<String>,
+    after_uncordon: Vec<String>,
+    with_next_start: Vec<String>,
+}
+
+impl Changes {
+    /// Describes the changes before a reload.
+    pub(in crate::node) fn preview(&self) -> String {
+        let groups = [
+            ("At once", &self.at_once),
+            ("After an uncordon", &self.after_uncordon),
+            ("Not before the next start", &self.with_next_start),
+        ];
+        let mut sentences = Vec::new();
+        for (when, lines) in groups {
+            if !lines.is_empty() {
+                sentences.push(format!("{when}: {}.", lines.join("; ")));
+            }
+        }
+        if sentences.is_empty() {
+            return "Nothing in it has changed.".into();
+        }
+        sentences.join(" ")
+    }
+
+    /// Describes the changes after a reload.
+    pub(in crate::node) fn result(&self) -> String {
+        let mut text = match &self.at_once[..] {
+            [] => "nothing changes now".into(),
+            lines => lines.join("; "),
+        };
+        let deferred = [
+            ("after an uncordon", &self.after_uncordon),
+            ("after a restart", &self.with_next_start),
+        ];
+        for (when, lines) in deferred {
+            if !lines.is_empty() {
+                text = format!("{text}; {when}: {}", lines.join("; "));
+            }
+        }
+        text
+    }
 }
 
 /// Reads a file, and returns its configuration and its raw values.
@@ -87,15 +135,29 @@ impl Kept {
     /// Reads the file again, and validates it as at startup.
     pub(in crate::node) fn look(&self) -> Result<Version, NodeFileError> {
         let (config, table) = load(&self.path, Reading::Reload)?;
-        let (at_once, with_next_start) = differences(&self.holds.locked().0, &table)
-            .into_iter()
-            .partition(|line| line.starts_with(LIVE));
         Ok(Version {
             table,
             metadata: config.metadata,
-            at_once,
-            with_next_start,
         })
+    }
+
+    /// Compares a version with the values in effect, on a node that has this metadata.
+    pub(in crate::node) fn changes(&self, version: &Version, metadata: &Metadata) -> Changes {
+        let (table, before) = &*self.holds.locked();
+        let is_health_deferred =
+            is_drained_by_program(metadata, before) && !version.metadata.is_draining();
+
+        let mut changes = Changes::default();
+        for line in differences(table, &version.table) {
+            if is_health_deferred && line.starts_with(HEALTH) {
+                changes.after_uncordon.push(line);
+            } else if line.starts_with(LIVE) {
+                changes.at_once.push(line);
+            } else {
+                changes.with_next_start.push(line);
+            }
+        }
+        changes
     }
 
     /// Updates the node's metadata to this version, and preserves the values that the program has
@@ -119,6 +181,11 @@ impl Kept {
     }
 }
 
+/// Returns whether the node is draining although its file does not ask for that.
+fn is_drained_by_program(metadata: &Metadata, of_file: &Metadata) -> bool {
+    metadata.is_draining() && !of_file.is_draining()
+}
+
 fn change(metadata: &mut Metadata, before: &Metadata, after: Metadata) {
     if before.zone != after.zone {
         metadata.zone = after.zone;
@@ -132,8 +199,7 @@ fn change(metadata: &mut Metadata, before: &Metadata, after: Metadata) {
         }
     }
 
-    let is_drained_by_program = metadata.is_draining() && !before.is_draining();
-    if before.health_percent != after.health_percent && !is_drained_by_program {
+    if before.health_percent != after.health_percent && !is_drained_by_program(metadata, before) {
         metadata.health_percent = after.health_percent;
     }
     for name in before.values.keys() {
