@@ -390,6 +390,40 @@ impl<M> ActorRef<M> {
         self.cell.has_stashed()
     }
 
+    /// Returns how many stashed messages and task results wait outside the mailbox.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stash_depth(&self) -> usize
+    where
+        M: Send + 'static,
+    {
+        self.cell.stash_depth()
+    }
+
+    /// Starts the counting that [`consumed`](Self::consumed) and
+    /// [`sent_to_itself`](Self::sent_to_itself) need. Call it before the first incarnation.
+    #[doc(hidden)]
+    pub fn count_own_messages(&self) {
+        self.cell.core.count_own_messages();
+    }
+
+    /// Returns how many sent messages all incarnations have handled without stashing them. Timers and
+    /// task results do not count. The number is exact between incarnations.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn consumed(&self) -> u64 {
+        let core = &self.cell.core;
+        core.handled()
+            .saturating_sub(core.own_messages().extra_handlers)
+    }
+
+    /// Returns how many messages all incarnations have offered to their own mailbox.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sent_to_itself(&self) -> u64 {
+        self.cell.core.own_messages().sent
+    }
+
     /// Keeps a shutdown of the system from stopping this actor, because an older tree or node needs
     /// it for its own stop. The caller must stop the actor.
     #[doc(hidden)]

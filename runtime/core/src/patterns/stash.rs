@@ -166,7 +166,10 @@ impl<A: Actor> Context<A> {
             let header = MessageHeader::context(context.take().map(MessageContext::put_aside));
             stashed.waiting.push_back(Envelope { message, header });
             Ok(())
-        })
+        })?;
+
+        self.cell.core.note_extra_handler();
+        Ok(())
     }
 
     /// Schedules all stashed messages to be handled in order, after the current message and before
@@ -247,8 +250,14 @@ impl<M: Send + 'static> Cell<M> {
     }
 
     pub(crate) fn has_stashed(&self) -> bool {
-        self.core.has_stash()
-            && self.with_stash(|stashed| !stashed.waiting.is_empty() || !stashed.replay.is_empty())
+        self.stash_depth() > 0
+    }
+
+    pub(crate) fn stash_depth(&self) -> usize {
+        if !self.core.has_stash() {
+            return 0;
+        }
+        self.with_stash(|stashed| stashed.waiting.len() + stashed.replay.len())
     }
 
     /// Schedules a message after the unstashed ones and before the mailbox. Callable from any

@@ -42,20 +42,24 @@ use crate::{
 /// Bits of `Core::marks`.
 pub(super) mod mark {
     /// The box exists.
-    pub(super) const MADE: u8 = 1;
+    pub(super) const MADE: u16 = 1;
     /// A timer needs to know since when the actor has been idle.
-    pub(super) const IDLENESS_WATCHED: u8 = 1 << 1;
+    pub(super) const IDLENESS_WATCHED: u16 = 1 << 1;
     /// The exit reason of the last incarnation, if there was no box at that time.
-    pub(super) const ENDED_NORMALLY: u8 = 1 << 2;
-    pub(super) const ENDED_BY_SHUTDOWN: u8 = 1 << 3;
+    pub(super) const ENDED_NORMALLY: u16 = 1 << 2;
+    pub(super) const ENDED_BY_SHUTDOWN: u16 = 1 << 3;
     /// The address has had tasks.
-    pub(super) const HAS_TASKS: u8 = 1 << 4;
+    pub(super) const HAS_TASKS: u16 = 1 << 4;
     /// The address has had a stash.
-    pub(super) const HAS_STASH: u8 = 1 << 5;
+    pub(super) const HAS_STASH: u16 = 1 << 5;
     /// The address has had an intake.
-    pub(super) const HAS_INTAKE: u8 = 1 << 6;
+    pub(super) const HAS_INTAKE: u16 = 1 << 6;
     /// A shutdown of the system leaves the stop of the actor to its owner.
-    pub(super) const STOPPED_BY_OWNER: u8 = 1 << 7;
+    pub(super) const STOPPED_BY_OWNER: u16 = 1 << 7;
+    /// The registry has a name for the address.
+    pub(super) const REGISTERED: u16 = 1 << 8;
+    /// The owner of the address needs its [`OwnMessages`](super::OwnMessages).
+    pub(super) const COUNTS_OWN: u16 = 1 << 9;
 }
 
 /// See the [module](self). Every supervised address has this state, so the fields that few of them
@@ -88,6 +92,17 @@ struct ColderState {
     deadlock: Option<Box<Deadlock>>,
     /// It applies only while [`command::IN_RESTART_GROUP`] is set.
     restart_group: Option<RestartGroup>,
+    own_messages: OwnMessages,
+}
+
+/// The work that an actor has caused itself, over all incarnations.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct OwnMessages {
+    /// The messages that it has offered to its own mailbox.
+    pub(crate) sent: u64,
+    /// The handlers that have not consumed a sent message: they have stashed it, or have run for a
+    /// timer or a task result.
+    pub(crate) extra_handlers: u64,
 }
 
 /// The last deadlock in which a handler's message was refused.
@@ -154,7 +169,7 @@ impl DerefMut for StashGuard<'_> {
 
 impl Core {
     #[inline]
-    fn is_marked(&self, mark: u8) -> bool {
+    fn is_marked(&self, mark: u16) -> bool {
         self.marks.load(Ordering::SeqCst) & mark != 0
     }
 
@@ -489,6 +504,37 @@ impl Core {
     fn look_for_tasks(&self) -> Option<Arc<Tasks>> {
         let tasks = self.cold()?.colder.as_ref()?.tasks.clone();
         tasks.filter(|tasks| tasks.running() > 0)
+    }
+
+    pub(crate) fn set_registered(&self) {
+        self.marks.fetch_or(mark::REGISTERED, Ordering::SeqCst);
+    }
+
+    pub(crate) fn is_registered(&self) -> bool {
+        self.is_marked(mark::REGISTERED)
+    }
+
+    pub(crate) fn count_own_messages(&self) {
+        self.marks.fetch_or(mark::COUNTS_OWN, Ordering::SeqCst);
+    }
+
+    pub(crate) fn own_messages(&self) -> OwnMessages {
+        let read = || Some(self.cold()?.colder.as_ref()?.own_messages);
+        read().unwrap_or_default()
+    }
+
+    #[cold]
+    #[inline(never)]
+    pub(super) fn note_sent_to_itself(&self, count: usize) {
+        if self.is_marked(mark::COUNTS_OWN) {
+            self.make_cold().colder().own_messages.sent += count as u64;
+        }
+    }
+
+    pub(crate) fn note_extra_handler(&self) {
+        if self.is_marked(mark::COUNTS_OWN) {
+            self.make_cold().colder().own_messages.extra_handlers += 1;
+        }
     }
 
     #[inline]

@@ -81,7 +81,7 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Arc, Mutex, Weak,
-        atomic::{AtomicBool, AtomicU8, AtomicU32, AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU8, AtomicU16, AtomicU32, AtomicU64, Ordering},
     },
     task::{Poll, Wake, Waker},
 };
@@ -128,12 +128,10 @@ pub(crate) struct Core {
     root_key: AtomicU32,
     incarnation: AtomicU32,
     state: AtomicU8,
-    /// Whether the registry has a name for it.
-    registered: AtomicBool,
     /// Whether the address is on the list of actors that may have mailbox memory to free.
     listed: AtomicBool,
-    /// Facts about `cold` that are readable without its lock; see [`cold::mark`].
-    marks: AtomicU8,
+    /// Facts that are readable without the lock of `cold`; see [`cold::mark`].
+    marks: AtomicU16,
 }
 
 const NO_ROOT: u32 = u32::MAX;
@@ -157,9 +155,8 @@ impl Core {
             root_key: AtomicU32::new(NO_ROOT),
             incarnation: AtomicU32::new(0),
             state: AtomicU8::new(AddressState::Restarting as u8),
-            registered: AtomicBool::new(false),
             listed: AtomicBool::new(false),
-            marks: AtomicU8::new(0),
+            marks: AtomicU16::new(0),
         }
     }
 
@@ -168,14 +165,6 @@ impl Core {
             Some(name) => name.clone(),
             None => format!("/{}", self.id).into(),
         }
-    }
-
-    pub(crate) fn set_registered(&self) {
-        self.registered.store(true, Ordering::SeqCst);
-    }
-
-    pub(crate) fn is_registered(&self) -> bool {
-        self.registered.load(Ordering::SeqCst)
     }
 
     #[inline]
@@ -350,9 +339,19 @@ impl<M> Cell<M> {
         }
     }
 
+    /// Counts offered messages if their sender is the actor itself.
+    #[inline(always)]
+    fn note_sender(&self, count: usize) {
+        if scope::current() == self.address() {
+            self.core.note_sent_to_itself(count);
+        }
+    }
+
     /// Queues a message. Messages that the policy displaces or drops become dead letters.
     #[inline(always)]
     pub(crate) fn push(&self, envelope: Envelope<M>) -> Result<(), Rejected<Envelope<M>>> {
+        self.note_sender(1);
+
         // `Queued` needs no drop, but the compiler does not always detect that.
         let pushed = ManuallyDrop::new(self.queue.try_push(envelope));
         match *pushed {
@@ -387,6 +386,7 @@ impl<M> Cell<M> {
         &self,
         envelopes: &mut VecDeque<Envelope<M>>,
     ) -> Result<(), Rejected<Envelope<M>>> {
+        self.note_sender(envelopes.len());
         let batch = self.queue.push_all(envelopes);
         self.discard_displaced(batch.displaced);
         if let Some(stop) = batch.stop
@@ -402,7 +402,10 @@ impl<M> Cell<M> {
         &self,
         messages: &mut VecDeque<M>,
     ) -> Result<(), Rejected<Envelope<M>>> {
+        let offered = messages.len();
         self.queue.push_many(messages);
+        self.note_sender(offered - messages.len());
+
         while let Some(message) = messages.pop_front() {
             self.push(Envelope::bare(message))?;
         }

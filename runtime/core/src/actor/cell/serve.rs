@@ -296,7 +296,10 @@ pub(super) fn admit<A: Actor>(
     let reservation = header
         .get()
         .and_then(|context| context.reservation.as_ref());
-    cx.has_taken_reserved |= reservation.is_some();
+    if reservation.is_some() {
+        cx.has_taken_reserved = true;
+        cell.core.note_extra_handler();
+    }
     cx.has_ticked |= reservation.is_some_and(|reservation| reservation.0.is_of_timer());
     // Release any reserved slot for the next message. Most messages with a reservation have no
     // other metadata.
