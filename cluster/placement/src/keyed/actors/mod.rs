@@ -29,7 +29,7 @@ use treewarden_runtime::{
 
 use self::{
     deliveries::Backlog,
-    progress::{Outcome, Progress},
+    progress::{Counts, Outcome, Progress},
 };
 use super::{Settings, predecessors::Predecessors};
 use crate::log_limit::log_limited;
@@ -195,19 +195,15 @@ impl<M: Send + 'static> Actors<M> {
         entry.exit_signal = None;
         entry.phase = Phase::Exited;
 
-        let queued = entry.host.queue_depth();
-        let load = entry.host.mailbox_load();
-        let is_full = load.len >= load.capacity || load.senders_waiting > 0;
-        let handled = entry.host.handled();
-        let has_stashed = entry.actor.has_stashed();
-        match entry
-            .progress
-            .note_exit(handled, queued, is_full, has_stashed)
-        {
+        let counts = entry.counts();
+        match entry.progress.note_exit(counts) {
             _ if !has_started => self.back_off(key, entry, has_timed_out),
             Outcome::Progressed => entry.failed_starts = 0,
             // The pause keeps an actor that refills its own mailbox from spinning.
-            Outcome::Unclear => self.delay_start(key, entry, START_BACKOFF),
+            Outcome::Unclear => {
+                entry.failed_starts = 0;
+                self.delay_start(key, entry, START_BACKOFF);
+            }
             Outcome::Stalled => {
                 log_limited!(
                     self.settings,
@@ -317,10 +313,8 @@ impl<M: Send + 'static> Actors<M> {
             let mut state = actors.state.locked();
             let entry = state.entries.get_mut(&key);
             if let Some(entry) = entry.filter(|entry| entry.phase == Phase::Backoff) {
-                let queued = entry.host.queue_depth();
-                entry
-                    .progress
-                    .note_backoff_end(queued, entry.actor.has_stashed());
+                let counts = entry.counts();
+                entry.progress.note_backoff_end(counts);
                 entry.phase = Phase::Exited;
                 state.settle(&key);
             }
@@ -405,6 +399,7 @@ impl<M: Send + 'static> State<M> {
 
 impl<M: Send + 'static> Entry<M> {
     fn new((actor, host): Address<M>) -> Self {
+        actor.count_own_messages();
         Self {
             actor,
             host,
@@ -420,6 +415,18 @@ impl<M: Send + 'static> Entry<M> {
             failed_starts: 0,
             is_failing: false,
             progress: Progress::default(),
+        }
+    }
+
+    fn counts(&self) -> Counts {
+        let load = self.host.mailbox_load();
+        Counts {
+            handled: self.host.handled(),
+            consumed: self.actor.consumed(),
+            sent_to_itself: self.actor.sent_to_itself(),
+            in_mailbox: self.host.queue_depth(),
+            in_stash: self.actor.stash_depth(),
+            is_full: load.len >= load.capacity || load.senders_waiting > 0,
         }
     }
 

@@ -104,6 +104,56 @@ fn actor_that_keeps_crashing_with_a_kept_stash_ends() {
 }
 
 #[test]
+fn long_kept_stash_gives_a_crashing_actor_no_further_attempts() {
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        for number in 0..50 {
+            rooms.of(STUCK).tell(Msg::Note(number)).await.unwrap();
+        }
+    });
+
+    game.cluster.run_for(2 * SECOND);
+    assert!(game.starts(STUCK) < 10, "{}", game.starts(STUCK));
+    assert_eq!(game.dead_letters(0), 50);
+}
+
+#[test]
+fn exits_lose_nothing_while_a_kept_stash_shrinks() {
+    for key in [KEPT, EAGER] {
+        let mut game = Game::alone(|keyed| keyed);
+        game.on(0, async move |rooms| {
+            let room = rooms.of(key);
+            room.tell(Msg::Load(SECOND)).await.unwrap();
+            for number in 0..50 {
+                room.tell(Msg::LastNote(number)).await.unwrap();
+            }
+        });
+        game.cluster.run_for(2 * SECOND);
+        assert_eq!(game.notes(key), Vec::from_iter(0..50), "{key}");
+        assert_eq!(game.dead_letters(0), 0);
+    }
+}
+
+#[test]
+fn call_through_the_actors_own_reference_may_race_with_each_stop() {
+    // The next call arrives during the cleanup, or during the last handler.
+    let time = 10 * MILLISECOND;
+    for (cleanup, handler) in [(time, Duration::ZERO), (Duration::ZERO, time)] {
+        for key in ["a", EAGER] {
+            let mut game = Game::alone(|keyed| keyed);
+            game.log.locked().cleanup = cleanup;
+            game.on(0, async move |rooms| {
+                let room = rooms.of(key).ask(Msg::Myself).await.unwrap();
+                for number in 0..30 {
+                    let answer = room.ask(|reply| Msg::LastAsk(handler, reply)).await;
+                    assert_eq!(answer, Ok(0), "ask {number} of {key}");
+                }
+            });
+        }
+    }
+}
+
+#[test]
 fn actor_with_a_stashed_tell_is_not_idle() {
     let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND));
     game.on(0, async |rooms| {

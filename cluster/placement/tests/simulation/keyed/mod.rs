@@ -47,6 +47,8 @@ const DOOMED: &str = "doomed";
 const KEPT: &str = "kept";
 /// Like [`KEPT`], but the actor loads from its start, and crashes instead of finishing that.
 const STUCK: &str = "stuck";
+/// Like [`KEPT`], but the actor sends itself a message in `started`.
+const EAGER: &str = "eager";
 
 /// More starts of one key are a loop, in which virtual time would never advance.
 const STARTS_MAX: usize = 1000;
@@ -77,6 +79,10 @@ enum Msg {
     Drain,
     Crash,
     CrashAfter(Duration),
+    /// Is treated as a note, and then stops the room.
+    LastNote(u32),
+    /// Answers, and stops the room after this time.
+    LastAsk(Duration, Reply<usize>),
 }
 
 impl RemoteMessage for Msg {
@@ -150,6 +156,10 @@ impl Actor for Room {
             CLOSED => cx.stop(),
             DOOMED => assert!(cx.myself().try_tell(Msg::Crash).is_ok()),
             KEPT => cx.set_stash(Stash::default().kept_across_restarts()),
+            EAGER => {
+                cx.set_stash(Stash::default().kept_across_restarts());
+                assert!(cx.myself().try_tell(Msg::Sleep(Duration::ZERO)).is_ok());
+            }
             STUCK => {
                 cx.set_stash(Stash::default().kept_across_restarts());
                 self.is_loading = true;
@@ -162,7 +172,16 @@ impl Actor for Room {
 
     async fn handle(&mut self, message: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         match message {
-            Msg::Note(_) if self.is_loading => cx.stash(message).unwrap(),
+            Msg::Note(_) | Msg::LastNote(_) if self.is_loading => cx.stash(message).unwrap(),
+            Msg::LastNote(number) => {
+                self.note(&self.key, number);
+                cx.stop();
+            }
+            Msg::LastAsk(time, reply) => {
+                reply.send(self.machine);
+                sleep(time).await;
+                cx.stop();
+            }
             Msg::Note(number) => self.note(&self.key, number),
             Msg::Load(time) => {
                 self.is_loading = true;
