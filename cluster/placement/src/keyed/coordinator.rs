@@ -159,7 +159,7 @@ fn standing_of(member: &MemberInfo, settings: &Settings) -> Standing {
         _ if !is_host => Standing::Stopped,
         State::Down(DownReason::Left) => Standing::Stopped,
         State::Down(_) => Standing::Down,
-        State::Unreachable => Standing::Ineligible,
+        State::Unreachable => Standing::Unreachable,
         State::Alive | State::Suspect => standing_by(&member.record.metadata, &settings.config),
     }
 }
@@ -167,10 +167,8 @@ fn standing_of(member: &MemberInfo, settings: &Settings) -> Standing {
 fn standing_by(metadata: &Metadata, config: &SingletonConfig) -> Standing {
     let is_missing = |role: &String| !metadata.roles.contains(role);
     let lacks_role = config.role.as_ref().is_some_and(is_missing);
-    if lacks_role && metadata.is_draining() {
-        Standing::DrainingWithoutRole
-    } else if lacks_role {
-        Standing::Ineligible
+    if lacks_role {
+        Standing::WithoutRole
     } else if metadata.is_draining() {
         Standing::Draining
     } else if metadata.is_cordoned() {

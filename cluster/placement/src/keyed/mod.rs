@@ -214,6 +214,9 @@ impl<M: RemoteMessage> Keyed<M> {
 
     /// Sets the role that a node needs to run actors, and the timing of a failover. It must be the
     /// same on all nodes.
+    ///
+    /// A node that loses the role gives up its keys like a node that drains: as soon as another host
+    /// is in service.
     pub fn config(mut self, config: SingletonConfig) -> Self {
         self.settings.config = config;
         self

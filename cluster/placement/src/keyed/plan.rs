@@ -25,10 +25,10 @@ pub(super) enum Standing {
     Cordoned,
     /// Its buckets move to available hosts.
     Draining,
-    /// It keeps its buckets, and gets none: it is unreachable or lacks the role.
-    Ineligible,
-    /// It lacks the role, and its buckets move to available hosts.
-    DrainingWithoutRole,
+    /// It keeps its buckets, and gets none: it is unreachable.
+    Unreachable,
+    /// It gets no buckets, and those that it has move to available hosts.
+    WithoutRole,
     /// It was declared down, and may run actors until the margin has passed.
     Down,
     /// It has stopped its actors, and has left or is no longer a host.
@@ -70,7 +70,7 @@ impl Host {
 
     fn can_serve(&self) -> bool {
         let is_serving = self.report.as_ref().is_some_and(|report| report.is_serving);
-        is_serving && !self.is_silent && self.standing < Standing::Ineligible
+        is_serving && !self.is_silent && self.standing < Standing::Unreachable
     }
 
     fn is_available(&self) -> bool {
@@ -236,9 +236,14 @@ impl Planner {
 
     /// Assigns a vacant bucket to the host with the fewest, unless that host still runs it.
     fn assign(&mut self, bucket: usize) {
+        // A cordoned host would keep the bucket, so the bucket waits for a host of the best standing.
+        let serving = self.hosts.values().filter(|host| host.can_serve());
+        let best = serving.map(|host| host.standing).min();
+
         let hosts = self.hosts.values_mut();
-        let free = hosts.filter(|host| host.can_serve() && host.may_run & only(bucket) == 0);
-        if let Some(host) = free.min_by_key(|host| (host.standing, host.load())) {
+        let preferred = hosts.filter(|host| host.can_serve() && Some(host.standing) == best);
+        let free = preferred.filter(|host| host.may_run & only(bucket) == 0);
+        if let Some(host) = free.min_by_key(|host| host.load()) {
             host.assigned |= only(bucket);
             host.may_be_open |= only(bucket);
             host.may_run |= only(bucket);
@@ -251,10 +256,7 @@ impl Planner {
         let has_available_host = self.hosts.values().any(Host::is_available);
         let mut was_drained = false;
         for host in self.hosts.values_mut() {
-            let is_draining = matches!(
-                host.standing,
-                Standing::Draining | Standing::DrainingWithoutRole
-            );
+            let is_draining = matches!(host.standing, Standing::Draining | Standing::WithoutRole);
             if is_draining && has_available_host {
                 was_drained |= std::mem::take(&mut host.assigned) != 0;
             }
@@ -263,7 +265,8 @@ impl Planner {
             return;
         }
 
-        // `loads` already counts each bucket at the host that will get it.
+        // `loads` already counts each bucket at the host that will get it. That host cannot take a
+        // bucket that it still runs.
         let hosts = self.hosts.values_mut();
         let mut hosts: Vec<_> = hosts.filter(|host| host.is_available()).collect();
         let mut loads: Vec<_> = hosts.iter().map(|host| host.load()).collect();
@@ -271,7 +274,7 @@ impl Planner {
             && let Some(most) = (0..loads.len()).max_by_key(|index| loads[*index])
             && let Some(fewest) = (0..loads.len()).min_by_key(|index| loads[*index])
             && loads[most] > loads[fewest] + 1
-            && let Some(bucket) = each(hosts[most].assigned).next()
+            && let Some(bucket) = each(hosts[most].assigned & !hosts[fewest].may_run).next()
         {
             hosts[most].assigned &= !only(bucket);
             loads[most] -= 1;

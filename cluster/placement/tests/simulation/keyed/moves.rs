@@ -399,7 +399,7 @@ fn keys_spread_and_fail_over_from_an_older_node_without_candidacies() {
 }
 
 #[test]
-fn host_that_has_lost_its_role_can_be_drained() {
+fn host_that_has_lost_its_role_gives_up_its_buckets() {
     let mut game = Game::new(2);
     game.configure = |keyed| {
         let config = treewarden_cluster::singleton::SingletonConfig::default();
@@ -418,13 +418,50 @@ fn host_that_has_lost_its_role_can_be_drained() {
     }
     game.until_balanced(2);
 
-    set_roles(&mut game, 1, Vec::new());
-    game.cluster.on(1, async |program| {
-        let drained = treewarden_placement::drain(&program.node, SECOND).await;
-        drained.unwrap();
+    // The first machine is also the coordinator.
+    for (machine, is_drained) in [(0, false), (1, false), (1, true)] {
+        set_roles(&mut game, machine, Vec::new());
+        if is_drained {
+            game.cluster.on(machine, async |program| {
+                let drained = treewarden_placement::drain(&program.node, SECOND).await;
+                drained.unwrap();
+            });
+        }
+        game.cluster.run_for(10 * SECOND);
+        assert_eq!(game.gauge(1 - machine, "keyed_buckets"), 128);
+
+        if !is_drained {
+            set_roles(&mut game, machine, vec!["rooms".to_owned()]);
+            game.until_balanced(2);
+        }
+    }
+}
+
+#[test]
+fn cordoned_host_gets_no_bucket_that_the_others_still_run() {
+    let mut game = Game::with_caller(3);
+    game.log.locked().cleanup = 3 * SECOND;
+    game.locate_all(3, 800);
+    let cordoned = game.gauge(2, "keyed_buckets");
+    game.cluster.on(2, async |program| {
+        program.node.cordon("test").await.unwrap();
     });
-    game.cluster.run_for(10 * SECOND);
-    assert_eq!(game.gauge(0, "keyed_buckets"), 128);
+    game.cluster.run_for(2 * SECOND);
+
+    // The drain ends while its actors are still stopping.
+    game.cluster.on(1, async |program| {
+        let agent = program.node.agent();
+        let drained = agent.change_metadata(|metadata| metadata.health_percent = 0);
+        drained.await.unwrap();
+        sleep(SECOND).await;
+        program.node.uncordon().await.unwrap();
+    });
+    game.cluster.run_for(20 * SECOND);
+
+    let loads = [0, 1, 2].map(|machine| game.gauge(machine, "keyed_buckets"));
+    assert_eq!(loads[2], cordoned, "{loads:?}");
+    assert_eq!(loads.iter().sum::<usize>(), 128);
+    assert!(loads[0].abs_diff(loads[1]) <= 1, "{loads:?}");
 }
 
 #[test]
