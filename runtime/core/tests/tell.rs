@@ -551,3 +551,13 @@ async fn self_tell_uses_free_capacity_although_the_handler_never_suspends() {
         assert_eq!(soon(heard.recv()).await, Some(OWN));
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn cancelled_tell_all_has_read_one_batch_ahead() {
+    let (actor, _log, _release) = suspended(&system(), Mailbox::bounded(3)).await;
+    let mut numbers = 0..100;
+    let mut telling = Box::pin(actor.tell_all(numbers.by_ref().map(Msg::Note)));
+    assert!(poll!(&mut telling).is_pending());
+    drop(telling);
+    assert_eq!(numbers, 64..100);
+}

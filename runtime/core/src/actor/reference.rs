@@ -146,15 +146,23 @@ impl<M: Send + 'static> ActorRef<M> {
         Tell::new(&self.cell, Envelope::with(message, context))
     }
 
-    /// Queues many messages in order, like one [`tell`](Self::tell) after the other. Nothing is sent
-    /// before the future is first polled.
+    /// Queues many messages in order, and waits for capacity as [`tell`](Self::tell) does. Nothing
+    /// is sent before the future is first polled.
+    ///
+    /// The messages are read in batches of up to 64, and a batch is queued only after it has been
+    /// read completely. A slow iterator therefore delays the messages that it has already yielded,
+    /// and an iterator that panics drops them. Call `tell` in a loop if that matters.
     ///
     /// # Errors
     ///
     /// Fails at the first message that is not accepted. Earlier messages are queued. That message
     /// and the later ones are in the [`TellAllError`].
     ///
-    /// Cancel safety: queued messages stay queued, and the rest are dropped.
+    /// # Cancel safety
+    ///
+    /// Queued messages stay queued, and the rest are dropped. If the iterator is borrowed, the up
+    /// to 64 messages that were read but not queued are lost from it. To keep unsent messages, use
+    /// [`try_tell_all`](Self::try_tell_all).
     pub async fn tell_all<I>(&self, messages: I) -> Result<(), TellAllError<M, I::IntoIter>>
     where
         I: IntoIterator<Item = M>,
