@@ -1117,3 +1117,30 @@ fn router_can_be_used_inside_catch_unwind() {
     assert!(std::panic::catch_unwind(|| router.clone()).is_ok());
     assert!(std::panic::catch_unwind(move || drop(router)).is_ok());
 }
+
+#[tokio::test(start_paused = true)]
+async fn only_a_message_that_the_router_returns_counts_as_refused() {
+    let shedding = Mailbox::bounded(1).shed(treewarden_runtime::Shedding::codel());
+    for mailbox in [shedding, Mailbox::bounded(1).fair_by(|_: &Msg| 0)] {
+        let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+        for _ in 0..3 {
+            pool.add(Duration::ZERO, mailbox.clone());
+        }
+        settle().await;
+        let refused = || -> u64 {
+            let loads = pool.workers.iter().map(ActorRef::mailbox_load);
+            loads.map(|load| load.refused.total()).sum()
+        };
+
+        // The workers do not run in between, so each message fills one of them.
+        pool.workers[0].try_tell(Msg::Count).unwrap();
+        pool.workers[1].try_tell(Msg::Count).unwrap();
+        pool.router.try_tell(Msg::Count).unwrap();
+        assert_eq!(refused(), 0);
+
+        assert!(pool.router.try_tell(Msg::Count).is_err());
+        assert_eq!(refused(), 1);
+        assert!(pool.router.tell(Msg::Count).await.is_err());
+        assert_eq!(refused(), 2);
+    }
+}

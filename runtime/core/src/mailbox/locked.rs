@@ -55,6 +55,14 @@ pub(super) struct Locked<T> {
     next: PeekSlot<T>,
 }
 
+/// Whether a message that is not accepted counts as refused.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Offer {
+    Final,
+    /// The sender may still deliver the message elsewhere, so it is not counted.
+    Probe,
+}
+
 struct State<T> {
     messages: Slab<T>,
     /// The order of the `messages`.
@@ -129,24 +137,32 @@ impl<T> Locked<T> {
 
     // Senders.
 
-    pub(super) fn try_push(&self, mut value: T) -> Result<Pushed<T>, Rejected<T>> {
+    pub(super) fn try_push(&self, value: T) -> Result<Pushed<T>, Rejected<T>> {
+        self.offer(value, Offer::Final)
+    }
+
+    pub(super) fn probe(&self, value: T) -> Result<Pushed<T>, Rejected<T>> {
+        self.offer(value, Offer::Probe)
+    }
+
+    fn offer(&self, mut value: T, offer: Offer) -> Result<Pushed<T>, Rejected<T>> {
         if let Some(on_send) = self.accessors.on_send {
             on_send(&mut value);
         }
-        let pushed = self.push_if_room(value)?;
+        let pushed = self.push_if_room(value, offer)?;
         self.notify();
         Ok(pushed)
     }
 
     /// Queues the message if it fits and no sender is waiting. Otherwise applies the overflow
     /// policy, which may displace queued messages. The caller must wake the consumer.
-    fn push_if_room(&self, value: T) -> Result<Pushed<T>, Rejected<T>> {
+    fn push_if_room(&self, value: T, offer: Offer) -> Result<Pushed<T>, Rejected<T>> {
         let message = self.weighed(value)?;
         // `None` means that a custom policy has not been called yet. It is called at most once.
         let mut decided = match &self.policy {
             Policy::BuiltIn(overflow) => Some(overflow.decision()),
             Policy::Custom(_) => None,
-            Policy::Shed(_) | Policy::Fair => return self.push_if_others_give_way(message),
+            Policy::Shed(_) | Policy::Fair => return self.push_if_others_give_way(message, offer),
         };
 
         loop {
@@ -189,7 +205,11 @@ impl<T> Locked<T> {
     }
 
     /// Pushes into a shedding or fair queue, which may refuse the message or displace others.
-    fn push_if_others_give_way(&self, message: Weighed<T>) -> Result<Pushed<T>, Rejected<T>> {
+    fn push_if_others_give_way(
+        &self,
+        message: Weighed<T>,
+        offer: Offer,
+    ) -> Result<Pushed<T>, Rejected<T>> {
         // The tag is the arrival time and criticality, or the hash of the fairness key. The key
         // function is the user's code, so it runs before the lock is taken.
         let tag = self.tag(&message.value);
@@ -218,7 +238,9 @@ impl<T> Locked<T> {
             }
         };
         if !could_have_room {
-            state.refused.add(criticality);
+            if offer == Offer::Final {
+                state.refused.add(criticality);
+            }
             drop(state);
             return Err(Rejected::Refused(message.value));
         }

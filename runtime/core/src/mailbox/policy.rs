@@ -69,7 +69,7 @@ pub struct MailboxLoad {
     /// is not empty.
     pub oldest_waited: Option<Duration>,
     /// The total number of messages refused on arrival, by class, in a mailbox that sheds or is
-    /// fair.
+    /// fair. A message that a [`Router`](crate::Router) passes on to another worker is not counted.
     pub refused: ByClass,
     /// How many messages were queued and then shed in total, by class, in a mailbox that sheds or
     /// is fair. Each of them is a dead letter as well.

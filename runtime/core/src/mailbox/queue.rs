@@ -148,6 +148,14 @@ impl<T> Queue<T> {
         }
     }
 
+    /// Like [`try_push`](Self::try_push), but does not count a returned message as refused.
+    pub(crate) fn probe(&self, value: T) -> Result<Pushed<T>, Rejected<T>> {
+        match &self.kind {
+            Kind::Fifo { .. } => self.try_push(value),
+            Kind::Locked(locked) => locked.probe(value),
+        }
+    }
+
     /// Queues a message whose slot was reserved elsewhere, ignoring the capacity and the wait list.
     /// Returns the message if the queue is closed.
     pub(crate) fn force_push(&self, value: T) -> Result<(), T> {

@@ -360,6 +360,11 @@ impl<M> Cell<M> {
         }
     }
 
+    /// Like [`push`](Self::push), but does not count a returned message as refused.
+    pub(crate) fn probe(&self, envelope: Envelope<M>) -> Result<(), Rejected<Envelope<M>>> {
+        self.pushed_otherwise(self.queue.probe(envelope))
+    }
+
     #[cold]
     #[inline(never)]
     fn pushed_otherwise(

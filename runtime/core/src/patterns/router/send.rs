@@ -169,7 +169,7 @@ pub(super) fn queue<R: Routes>(
         };
 
         // A key stays with a full owner, because its messages would otherwise be reordered.
-        match targets[index].try_tell(message) {
+        match targets[index].probe(message) {
             Ok(()) => return Tried::Queued,
             Err(Refusal::Full(unsent)) => {
                 message = unsent;
@@ -195,6 +195,14 @@ pub(super) fn queue<R: Routes>(
 
     // The caller may wait at a full target. Without one, no target can take the message.
     match first_full {
+        // The probes were not counted. One last offer lets the first choice count the message.
+        Some(index) if targets[index].sheds_load() => match targets[index].try_tell(message) {
+            Ok(()) => Tried::Queued,
+            Err(Refusal::Full(unsent) | Refusal::Ended(unsent) | Refusal::Unreachable(unsent)) => {
+                Tried::Full(index, unsent)
+            }
+            Err(Refusal::Final(error)) => Tried::Failed(Unrouted::Failed(error)),
+        },
         Some(index) => Tried::Full(index, message),
         None => Tried::Failed(Unrouted::NobodyEligible(message)),
     }

@@ -72,6 +72,13 @@ pub trait Target: Send + Sync + 'static {
     /// See [`Refusal`].
     fn try_tell(&self, message: Self::Message) -> Result<(), RefusalOf<Self>>;
 
+    /// Like `try_tell`, for a message that may still go to another target. A target that sheds load
+    /// does not count the message if it returns it.
+    #[doc(hidden)]
+    fn probe(&self, message: Self::Message) -> Result<(), RefusalOf<Self>> {
+        self.try_tell(message)
+    }
+
     /// Queues a message, waiting for capacity.
     fn tell(
         &self,

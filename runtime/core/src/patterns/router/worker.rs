@@ -16,6 +16,7 @@ use crate::{
     },
     base::hash::hash_of,
     message::{
+        envelope::Envelope,
         error::{AskError, TellError},
         reply::Reply,
     },
@@ -107,6 +108,16 @@ impl<M: Send + 'static> Target for Worker<M> {
     #[inline]
     fn try_tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         self.reference.try_tell(message).map_err(refusal)
+    }
+
+    #[inline]
+    fn probe(&self, message: M) -> Result<(), RefusalOf<Self>> {
+        if !self.sheds_load() {
+            return self.try_tell(message);
+        }
+        let cell = &self.reference.cell;
+        let probed = cell.probe(Envelope::bare(message));
+        probed.map_err(|rejected| refusal(cell.tell_error(rejected)))
     }
 
     async fn tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
