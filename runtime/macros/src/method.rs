@@ -1,7 +1,5 @@
 //! Parses one method of an actor: its marker attribute, parameters and reply.
 
-use std::mem::discriminant;
-
 use proc_macro2::{Span, TokenStream};
 use quote::format_ident;
 use syn::{
@@ -48,6 +46,18 @@ pub(crate) enum Input {
         name: Ident,
         ty: Type,
     },
+}
+
+impl Input {
+    /// Returns whether both parameters take the context, or both take the reply.
+    fn repeats(&self, other: &Self) -> bool {
+        match (self, other) {
+            // The macro cannot evaluate `cfg`, so two conditional parameters may be alternatives.
+            (Self::Context(cfgs), Self::Context(others)) => cfgs.is_empty() || others.is_empty(),
+            (Self::Reply(_), Self::Reply(_)) => true,
+            _ => false,
+        }
+    }
 }
 
 pub(crate) enum Answer {
@@ -201,12 +211,12 @@ fn read_with(
         let Some(input) = input(argument, is_ask, actor, errors) else {
             continue;
         };
-        let is_same = |other: &Input| discriminant(other) == discriminant(&input);
+        let is_repeated = inputs.iter().any(|other| input.repeats(other));
         match input {
-            Input::Context(_) if inputs.iter().any(is_same) => {
+            Input::Context(_) if is_repeated => {
                 errors.at(argument, "the context is taken twice: leave one out");
             }
-            Input::Reply(_) if inputs.iter().any(is_same) => {
+            Input::Reply(_) if is_repeated => {
                 errors.at(argument, "an ask has one answer: take one `Reply`");
             }
             input => inputs.push(input),

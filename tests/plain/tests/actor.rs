@@ -977,3 +977,33 @@ mod conditional_attributes {
         assert_eq!(Conditional::label(&ConditionalMsg::Present), "Present");
     }
 }
+
+/// Its methods have attributes that a plain `impl` block also accepts.
+struct Annotated;
+
+#[treewarden::actor]
+impl Annotated {
+    #[ask]
+    fn documented_inside(&self) -> u8 {
+        //! Returns seven.
+        7
+    }
+
+    #[ask]
+    fn either_context(
+        &mut self,
+        #[cfg(not(test))] other: &mut Context<Self>,
+        n: u64,
+        #[cfg(test)] cx: &mut Context<Self>,
+    ) -> u64 {
+        n + cx.incarnation()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn method_can_have_inner_docs_and_alternative_contexts() {
+    let system = System::new("test");
+    let annotated = AnnotatedClient::from(system.spawn(Annotated));
+    assert_eq!(annotated.documented_inside().await, Ok(7));
+    assert_eq!(annotated.either_context(2).await, Ok(3));
+}

@@ -5,7 +5,7 @@
 use proc_macro2::{TokenStream, TokenTree};
 use quote::quote;
 use syn::{
-    Attribute, Expr, ExprLit, Ident, Lit, LitStr, Meta, MetaNameValue, Result, Token,
+    AttrStyle, Attribute, Expr, ExprLit, Ident, Lit, LitStr, Meta, MetaNameValue, Result, Token,
     parse::ParseStream, punctuated::Punctuated,
 };
 
@@ -47,7 +47,11 @@ fn find(attributes: &[Attribute], names: &[&str]) -> Vec<Found> {
     for attribute in attributes {
         if names.iter().any(|name| attribute.path().is_ident(name)) {
             found.push(Found {
-                attribute: attribute.clone(),
+                // An inner attribute is copied as an outer one, in front of the generated item.
+                attribute: Attribute {
+                    style: AttrStyle::Outer,
+                    ..attribute.clone()
+                },
                 conditions: Vec::new(),
             });
             continue;
