@@ -1,10 +1,15 @@
-//! The recycling and the release of an OS process. The other tests of processes are end-to-end tests.
+//! The readiness, recycling and release of an OS process. The other tests of processes are
+//! end-to-end tests.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::process::Command;
 use tokio::time::timeout;
-use treewarden_supervisor::{Child, Process, Recycle, Report, Restart, Shutdown, Supervisor};
+use treewarden_runtime::ExitReason;
+use treewarden_supervisor::{
+    Child, Process, Recycle, Report, Restart, Shutdown, StartError, Supervisor, Tree,
+};
 
 use crate::common::{next, system};
 
@@ -115,4 +120,47 @@ async fn piped_input_stays_open() {
     let app = Supervisor::one_for_one("app").child(child);
     app.start(&system()).await.unwrap().shutdown().await;
     assert_eq!(was_open.try_recv(), Ok(true));
+}
+
+/// Starts a tree that runs `script` once, and waits for its readiness.
+async fn start_script(
+    script: &'static str,
+    is_ready: fn(&str) -> bool,
+) -> Result<Tree, StartError> {
+    let process = Process::new(move || {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", script]);
+        command
+    });
+    let child = Child::process("shell", process.ready_when(is_ready)).restart(Restart::Temporary);
+    let app = Supervisor::one_for_one("app").child(child);
+    let started = timeout(Duration::from_secs(20), app.start(&system())).await;
+    started.expect("the start ends")
+}
+
+#[tokio::test]
+async fn panic_of_the_readiness_condition_fails_the_start() {
+    for script in ["echo; exec sleep 600", "echo"] {
+        let started = start_script(script, |_| panic!("on purpose")).await;
+        let Err(StartError::Child { reason, .. }) = started else {
+            panic!("`{script}` has started");
+        };
+        assert!(matches!(reason, ExitReason::Panicked(_)), "{reason}");
+    }
+}
+
+#[tokio::test]
+async fn readiness_condition_is_not_called_after_readiness() {
+    static CALLS: AtomicUsize = AtomicUsize::new(0);
+    let is_ready = |_: &str| CALLS.fetch_add(1, Ordering::SeqCst) == 0;
+    let tree = start_script(r"printf 'ready\nmore\n'; exec sleep 600", is_ready).await;
+    tree.unwrap().shutdown().await;
+    assert_eq!(CALLS.load(Ordering::SeqCst), 1);
+}
+
+#[tokio::test]
+async fn readiness_line_is_found_after_a_progress_bar() {
+    let script = r"printf '%9000s\r%9000s\rready\n' 1 2; exec sleep 600";
+    let tree = start_script(script, |line| line == "ready").await;
+    tree.unwrap().shutdown().await;
 }

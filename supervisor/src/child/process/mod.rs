@@ -56,8 +56,8 @@ type Readiness = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 #[cfg(feature = "process")]
 pub enum Output {
     /// Each line becomes a `tracing` event with the child's path: standard output at level INFO,
-    /// and standard error at WARN. A line longer than 8 KiB is truncated, and the event records
-    /// that.
+    /// and standard error at WARN. A line ends with `\n`, `\r\n` or `\r`, so each update of a
+    /// progress bar is a line. A line longer than 8 KiB is truncated, and the event records that.
     #[default]
     Events,
     /// The output is inherited from this process.
@@ -124,6 +124,9 @@ impl Process {
     /// output or error, for which `is_ready` returns `true`. Until then, later siblings wait and an
     /// exit with a failure is a failed start. This implies [`Output::Events`]. By default, the
     /// process counts as started once it is spawned.
+    ///
+    /// `is_ready` receives the first 8 KiB of each line, until it has returned `true`. If it
+    /// panics, the process is killed and its start fails with [`ExitReason::Panicked`].
     pub fn ready_when(mut self, is_ready: impl Fn(&str) -> bool + Send + Sync + 'static) -> Self {
         self.ready_when = Some(Arc::new(is_ready));
         self

@@ -68,9 +68,11 @@ pub(super) async fn run(begin: Begin, reporter: &mut IncarnationReporter) -> Exi
     // Tokio's `wait` would close a piped input, at whose end many programs exit.
     let _input = child.stdin.take();
     let reason = follow(&mut child, &mut group, &mut lines, begin, reporter).await;
-    if lines.finish().await {
-        // The process reported readiness, even though it exited right afterwards.
-        reporter.started();
+    match lines.finish().await {
+        // The process reported readiness, even if it exited right afterwards.
+        Some(Ok(())) => reporter.started(),
+        Some(Err(panic)) => return ExitReason::Panicked(panic),
+        None => {}
     }
     if reason.is_orderly() {
         // An orderly exit implies a successful start, even without a readiness line.
@@ -162,9 +164,13 @@ async fn follow(
                 }
                 Some(termination.handle_time_over())
             }
-            () = lines.ready() => {
-                reporter.started();
-                None
+            verdict = lines.verdict() => match verdict {
+                Ok(()) => {
+                    reporter.started();
+                    None
+                }
+                // The condition has panicked, so the process can never become ready.
+                Err(_) => Some(GroupSignal::Kill),
             }
         };
 
