@@ -354,13 +354,3 @@ async fn kill_during_a_shutdown_reports_the_futures_that_had_time_left() {
     let (report, ()) = tokio::join!(tree.shutdown(), kill);
     assert_eq!(report.unfinished, ["/app/job".into()]);
 }
-
-#[tokio::test(start_paused = true)]
-async fn future_that_has_just_started_gets_the_grace_period() {
-    let tree = start(Supervisor::one_for_one("app")).await;
-    sleep(60 * SECOND).await;
-    tree.spawn("job", lasting(3));
-    sleep(SECOND).await;
-    let report = tree.shutdown().await;
-    assert_eq!(report.to_string(), "ended (shutdown) after 2s");
-}

@@ -4,7 +4,7 @@
 //!
 //! Without one, it may still be doing a cleanup that the program's own token has started. The
 //! supervisor cannot see that token, but its cancellation usually wakes the future. At the shutdown
-//! of the tree, the futures that were started or woken recently therefore share one grace period.
+//! of the tree, the futures that were woken recently therefore share one grace period.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
@@ -47,21 +47,21 @@ impl GracePeriod {
     }
 
     /// Returns the deadline of a future that was last woken at `woken`, or `None` if it is idle.
-    fn deadline(&self, woken: Instant) -> Option<Instant> {
-        let is_recent = woken + GRACE > self.shutdown_began;
+    fn deadline(&self, woken: Option<Instant>) -> Option<Instant> {
+        let is_recent = woken? + GRACE > self.shutdown_began;
         is_recent.then(|| *self.ends.get_or_init(|| Instant::now() + GRACE))
     }
 }
 
+#[derive(Default)]
 struct Wakeups {
     task: AtomicWaker,
-    /// The start counts as a wakeup, because the future may be busy with its first piece of work.
-    latest: Mutex<Instant>,
+    latest: Mutex<Option<Instant>>,
 }
 
 impl Wake for Wakeups {
     fn wake(self: Arc<Self>) {
-        *self.latest.locked() = Instant::now();
+        *self.latest.locked() = Some(Instant::now());
         self.task.wake();
     }
 }
@@ -76,10 +76,7 @@ pub(super) async fn run(
 ) -> Option<Result<(), Failure>> {
     // The future gets a separate waker, which records the time of its latest wakeup. The stop wakes
     // only the task, so it does not make an idle future appear busy.
-    let wakeups = Arc::new(Wakeups {
-        task: AtomicWaker::new(),
-        latest: Mutex::new(Instant::now()),
-    });
+    let wakeups = Arc::<Wakeups>::default();
     let waker = Waker::from(wakeups.clone());
     let mut watched = pin!(poll_fn(|task| {
         wakeups.task.register(task.waker());
