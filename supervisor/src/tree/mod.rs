@@ -492,13 +492,6 @@ impl Tree {
         self.note_known_exit();
         end.reason
     }
-
-    /// Records for `run` that the caller has seen or caused the exit of this tree.
-    #[cfg_attr(not(feature = "signal"), allow(clippy::unused_self))]
-    fn note_known_exit(&self) {
-        #[cfg(feature = "signal")]
-        crate::run::knows_exit(self);
-    }
 }
 
 impl fmt::Debug for Tree {

@@ -94,6 +94,15 @@ fn launch(supervisor: Supervisor, system: &System, owner: RootOwner) -> Result<T
     Ok(tree)
 }
 
+impl Tree {
+    /// Records for `run` that the caller has seen or caused the exit of this tree.
+    #[cfg_attr(not(feature = "signal"), allow(clippy::unused_self))]
+    pub(super) fn note_known_exit(&self) {
+        #[cfg(feature = "signal")]
+        crate::run::knows_exit(self);
+    }
+}
+
 /// Builds a tree without starting it.
 pub(crate) fn build(
     supervisor: &Supervisor,
