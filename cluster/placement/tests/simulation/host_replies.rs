@@ -67,9 +67,10 @@ impl Script {
         let child = Child::actor(id, move |_| {
             let is_first = incarnations.fetch_add(1, Ordering::Relaxed) == 0;
             async move {
-                match is_first {
-                    true => sleep(self.start_time).await,
-                    false => sleep(self.restart_time).await,
+                if is_first {
+                    sleep(self.start_time).await;
+                } else {
+                    sleep(self.restart_time).await;
                 }
                 if self.fails {
                     return Err(Failure::msg("its arguments are invalid"));
@@ -77,9 +78,10 @@ impl Script {
                 Ok(self)
             }
         });
-        child.restart(match self.is_temporary {
-            true => Restart::Temporary,
-            false => Restart::Permanent,
+        child.restart(if self.is_temporary {
+            Restart::Temporary
+        } else {
+            Restart::Permanent
         })
     }
 }
