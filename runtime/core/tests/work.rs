@@ -2,7 +2,8 @@
 //! optional redelivery.
 
 use std::{
-    sync::{Arc, Mutex, OnceLock},
+    panic::Location,
+    sync::{Arc, Mutex, OnceLock, mpsc},
     time::Duration,
 };
 
@@ -10,8 +11,8 @@ use crate::common::{Events, events, soon, system};
 use futures_util::FutureExt;
 use tokio::time::{Instant, sleep};
 use treewarden_runtime::{
-    Actor, ActorRef, Context, Failure, Mailbox, PushError, Shedding, SpawnOptions, System, Work,
-    WorkQueue,
+    Actor, ActorRef, Context, Dispatcher, Failure, HandlerBudget, Mailbox, PushError, Shedding,
+    SpawnOptions, System, Work, WorkQueue,
     host::{HostHandle, HostSpec, Life},
 };
 
@@ -849,4 +850,184 @@ async fn pulled_items_do_not_starve_a_waiting_sender() {
         }
     });
     asking.await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn item_that_is_dropped_for_its_attempt_number_is_lost() {
+    let queue = WorkQueue::builder(1).redeliver(1).build();
+    queue.push(7).await.unwrap();
+    let first = queue.next().await.unwrap();
+    assert_eq!(*first, 7);
+    drop(first);
+
+    let second = queue.next().await.unwrap();
+    assert_eq!(second.attempt(), 2);
+    drop(second);
+    let counts = queue.counts();
+    assert_eq!((counts.waiting, counts.crashed, counts.lost), (0, 2, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn reading_the_first_attempt_number_is_not_an_access() {
+    let queue = WorkQueue::new(1);
+    queue.push(7).await.unwrap();
+    assert_eq!(queue.next().await.unwrap().attempt(), 1);
+    assert_eq!((queue.counts().waiting, queue.counts().crashed), (1, 0));
+}
+
+/// Returns a queue with one item, whose handler blocks its thread and has been abandoned. The
+/// handler passes the item to `finish` when the returned sender is dropped.
+async fn with_abandoned_item(
+    log: &Log,
+    finish: fn(Work<u64>),
+) -> (WorkQueue<u64>, mpsc::Sender<()>) {
+    struct Blocking {
+        queue: WorkQueue<u64>,
+        released: mpsc::Receiver<()>,
+        finish: fn(Work<u64>),
+        log: Log,
+    }
+
+    impl Actor for Blocking {
+        type Msg = Work<u64>;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            self.queue.pull(cx, |work| work);
+            Ok(())
+        }
+
+        async fn handle(&mut self, work: Work<u64>, _: &mut Context<Self>) -> Result<(), Failure> {
+            assert_eq!(*work, 7);
+            let _ = self.released.recv();
+            (self.finish)(work);
+            self.log.push("returned".into());
+            Ok(())
+        }
+    }
+
+    let of_queue = log.clone();
+    let queue = WorkQueue::builder(1)
+        .redeliver(1)
+        .on_lost(move |item| of_queue.push(format!("lost {item}")))
+        .build();
+    queue.push(7).await.unwrap();
+
+    let (release, released) = mpsc::channel();
+    let mut worker = Some(Blocking {
+        queue: queue.clone(),
+        released,
+        finish,
+        log: log.clone(),
+    });
+    let spec = HostSpec::new("/blocking")
+        .budget(HandlerBudget::give_up(SECOND / 2), Location::caller())
+        .dispatcher(Dispatcher::OwnThread);
+    let (observer, mut lives) = events();
+    let make = move |_| std::future::ready(Ok(worker.take()));
+    let (_worker, host) = system()
+        .host::<Blocking, _, _>(spec, make, observer)
+        .unwrap();
+    host.start();
+    while !matches!(soon(lives.recv()).await, Some(Life::Exited { .. })) {}
+    (queue, release)
+}
+
+/// Lets the abandoned handler return, and returns the log.
+async fn release_handler(release: mpsc::Sender<()>, log: &Log) -> Vec<String> {
+    drop(release);
+    let has_returned = || log.0.lock().unwrap().iter().any(|line| line == "returned");
+    soon(async {
+        while !has_returned() {
+            tokio::task::yield_now().await;
+        }
+    })
+    .await;
+    log.take()
+}
+
+#[tokio::test]
+async fn abandoned_item_is_lost_when_the_queue_has_no_other() {
+    let done: fn(Work<u64>) = Work::done;
+    for (finish, expected) in [
+        (done, &["returned"][..]),
+        (drop, &["lost 7", "returned"]),
+        (Work::give_back, &["lost 7", "returned"]),
+    ] {
+        let log = Log::default();
+        let (queue, release) = with_abandoned_item(&log, finish).await;
+        assert_eq!(queue.counts().crashed, 1);
+        queue.close();
+        soon(queue.finished()).await;
+        let counts = queue.counts();
+        assert_eq!((counts.held, counts.done, counts.lost), (0, 0, 1));
+
+        assert_eq!(release_handler(release, &log).await, expected);
+        assert_eq!(queue.counts(), counts);
+    }
+}
+
+#[tokio::test]
+async fn abandoned_handler_settles_its_item_in_an_unfinished_queue() {
+    let done: fn(Work<u64>) = Work::done;
+    for (finish, redelivered) in [(done, 0), (drop, 1)] {
+        let log = Log::default();
+        let (queue, release) = with_abandoned_item(&log, finish).await;
+        assert_eq!(release_handler(release, &log).await, ["returned"]);
+
+        queue.close();
+        while let Some(work) = soon(queue.next()).await {
+            work.done();
+        }
+        let counts = queue.counts();
+        assert_eq!((counts.done, counts.lost), (1, 0));
+        assert_eq!((counts.crashed, counts.redelivered), (1, redelivered));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn worker_that_is_paused_for_recycling_is_chosen_last() {
+    struct Piping(WorkQueue<Job>);
+
+    impl Actor for Piping {
+        type Msg = Msg;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            cx.pipe(sleep(60 * SECOND), |()| Msg::Stop).await;
+            self.0.pull(cx, Msg::Work);
+            Ok(())
+        }
+
+        async fn handle(&mut self, msg: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+            if let Msg::Work(work) = msg {
+                work.done();
+            }
+            Ok(())
+        }
+    }
+
+    let system = system();
+    let log = Log::default();
+    let queue = WorkQueue::new(8);
+    let (observer, _lives) = events();
+    let of_worker = queue.clone();
+    let make = move |_| std::future::ready(Ok(Some(Piping(of_worker.clone()))));
+    let (_paused, host) = system
+        .host::<Piping, _, _>(HostSpec::new("/paused"), make, observer)
+        .unwrap();
+    host.start();
+    settle().await;
+    supervised(&system, "b", &queue, &log, SECOND);
+    host.renew();
+    settle().await;
+
+    queue.push(Job::Take(60 * SECOND)).await.unwrap();
+    settle().await;
+    assert_eq!(log.take(), ["b Take(60s) 1"]);
+
+    // The paused worker has kept its pull, and continues because its task is slow.
+    queue.push(Job::Note(1)).await.unwrap();
+    sleep(10 * SECOND).await;
+    assert_eq!(queue.counts().done, 1);
 }

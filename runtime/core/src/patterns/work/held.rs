@@ -1,7 +1,8 @@
 //! An item that a worker holds.
 //!
 //! Its destructor reports the outcome. That covers a panic, a kill, an error and a message that
-//! never reached its handler, without monitoring the worker.
+//! never reached its handler, without monitoring the worker. Only a handler that
+//! the watchdog abandons may never run the destructor, so its exit reports the item as abandoned.
 
 use std::{
     fmt,
@@ -23,25 +24,47 @@ pub(super) struct Handover<T> {
     /// Whether the item is in a message that no handler has received. Only the function that made
     /// the message can have accessed it then. Relaxed: the mailbox orders all accesses.
     is_in_transit: AtomicBool,
+    /// Whether the worker has released the item, or its handler was abandoned.
+    is_claimed: AtomicBool,
+}
+
+/// How the queue counts an item that its worker is about to release.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Custody {
+    Held,
+    /// The item is held, and its crash has been counted.
+    Abandoned,
+    /// The queue has finished without the item, and has counted it as lost.
+    WrittenOff,
 }
 
 impl<T> Handover<T> {
     pub(super) fn set_in_transit(&self, is_in_transit: bool) {
         self.is_in_transit.store(is_in_transit, Ordering::Relaxed);
     }
+
+    /// Returns whether the caller is the first to report the item: its worker, or the exit of an
+    /// abandoned handler.
+    pub(super) fn claim(&self) -> bool {
+        !self.is_claimed.swap(true, Ordering::AcqRel)
+    }
 }
 
 /// An item that a worker holds. It dereferences to the item.
 ///
-/// Call [`done`](Self::done) when the work is finished. If you drop it before, the worker counts as
-/// crashed. If the worker ends before the item was accessed, or before its message has reached a
-/// handler, it returns to the head of the queue, and nothing is counted.
+/// Call [`done`](Self::done) when the work is finished. If you access the item and drop it before,
+/// the worker counts as crashed. Reading an [`attempt`](Self::attempt) above 1 is also an access.
+///
+/// If the item is dropped before any access, or before its message has reached a handler, it
+/// returns to the head of the queue, and nothing is counted. To discard an item, call `done`.
 #[must_use = "dropping it counts as a crash: call `done` when the work is finished"]
 pub struct Work<T: Send + 'static> {
     handover: Arc<Handover<T>>,
     /// The item, from its first access until it is settled.
     opened: OnceLock<Item<T>>,
     attempt: u32,
+    /// Whether the worker has read an attempt number above 1.
+    is_known_as_redelivered: AtomicBool,
     queue: Arc<Inner<T>>,
     worker: Option<WorkerId>,
 }
@@ -53,7 +76,9 @@ impl<T: Send + 'static> Work<T> {
             handover: Arc::new(Handover {
                 unopened: Mutex::new(Some(item)),
                 is_in_transit: AtomicBool::new(false),
+                is_claimed: AtomicBool::new(false),
             }),
+            is_known_as_redelivered: AtomicBool::new(false),
             opened: OnceLock::new(),
             queue,
             worker,
@@ -71,9 +96,12 @@ impl<T: Send + 'static> Work<T> {
 
     /// Removes the item, so that the destructor reports nothing.
     pub(super) fn take_item(&mut self) -> Item<T> {
+        self.try_take_item().expect(TAKEN_BACK)
+    }
+
+    fn try_take_item(&mut self) -> Option<Item<T>> {
         let unopened = || self.handover.unopened.locked().take();
-        let item = self.opened.take().or_else(unopened);
-        item.expect(TAKEN_BACK)
+        self.opened.take().or_else(unopened)
     }
 
     /// Marks the item as done.
@@ -85,7 +113,9 @@ impl<T: Send + 'static> Work<T> {
     #[must_use]
     pub fn take(mut self) -> T {
         let item = self.take_item();
-        self.queue.settle(|state| state.done += 1);
+        if self.queue.reclaim(&self.handover) != Custody::WrittenOff {
+            self.queue.settle(|state| state.done += 1);
+        }
         item.value
     }
 
@@ -93,12 +123,22 @@ impl<T: Send + 'static> Work<T> {
     /// attempt.
     pub fn give_back(mut self) {
         let item = self.take_item();
-        self.queue.settle(|state| state.items.push_front(item));
+        match self.queue.reclaim(&self.handover) {
+            Custody::WrittenOff => self.queue.report_lost(item),
+            _ => self.queue.settle(|state| state.items.push_front(item)),
+        }
     }
 
     /// Returns the attempt number, starting at 1. Above 1, a worker has crashed with the item
     /// before, and may have partly processed it.
+    ///
+    /// Reading a number above 1 counts as an access, so dropping the item afterwards is a crash.
     pub fn attempt(&self) -> u32 {
+        // A worker can reject a redelivered item by its number alone. If that were not counted, the
+        // item would return with the same number forever.
+        if self.attempt > 1 {
+            self.is_known_as_redelivered.store(true, Ordering::Relaxed);
+        }
         self.attempt
     }
 }
@@ -123,12 +163,16 @@ impl<T: Send + 'static> DerefMut for Work<T> {
 
 impl<T: Send + 'static> Drop for Work<T> {
     fn drop(&mut self) {
-        match self.opened.take() {
-            Some(item) if self.handover.is_in_transit.load(Ordering::Relaxed) => {
-                self.queue.settle(|state| state.items.push_front(item));
-            }
-            Some(item) => self.queue.crashed(item, self.worker),
-            None => self.queue.take_back(&self.handover),
+        let is_accessed = self.opened.get().is_some() || *self.is_known_as_redelivered.get_mut();
+        let is_begun = is_accessed && !self.handover.is_in_transit.load(Ordering::Relaxed);
+        let Some(item) = self.try_take_item() else {
+            return;
+        };
+
+        match self.queue.reclaim(&self.handover) {
+            Custody::WrittenOff => self.queue.report_lost(item),
+            custody if is_begun => self.queue.crashed(item, self.worker, custody),
+            _ => self.queue.settle(|state| state.items.push_front(item)),
         }
     }
 }

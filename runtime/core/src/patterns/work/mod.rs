@@ -16,7 +16,7 @@ mod held;
 mod pull;
 
 use std::{
-    collections::VecDeque,
+    collections::{HashMap, VecDeque},
     fmt,
     future::poll_fn,
     pin::pin,
@@ -30,9 +30,9 @@ use tokio::{
 };
 use treewarden_base::sync::MutexExt;
 
-use self::held::Handover;
 pub use self::held::Work;
-use self::pull::{Pull, WorkerId};
+use self::held::{Custody, Handover};
+use self::pull::{Pull, Received, WorkerId};
 use crate::{
     actor::deadlock::{Registration, Target, Wait},
     base::insertion_map::InsertionMap,
@@ -127,8 +127,12 @@ struct State<T> {
     pulling: InsertionMap<WorkerId, ()>,
     /// The running actors that have ever pulled. A producer that waits for capacity waits for them.
     workers: InsertionMap<WorkerId, Weak<dyn Target>>,
+    /// The last item of each running actor, in case the watchdog abandons its handler.
+    received: HashMap<WorkerId, Received<T>>,
     has_task_workers: bool,
     held: usize,
+    /// The number of held items whose handlers the watchdog has abandoned.
+    abandoned: usize,
     is_closed: bool,
     done: u64,
     crashed: u64,
@@ -214,8 +218,10 @@ impl<T: Send + 'static> WorkQueueBuilder<T> {
                     pulls: InsertionMap::default(),
                     pulling: InsertionMap::default(),
                     workers: InsertionMap::default(),
+                    received: HashMap::new(),
                     has_task_workers: false,
                     held: 0,
+                    abandoned: 0,
                     is_closed: false,
                     done: 0,
                     crashed: 0,
@@ -387,7 +393,7 @@ impl<T: Send + 'static> WorkQueue<T> {
         self.inner.room.close();
         let mut state = self.inner.state.locked();
         state.is_closed = true;
-        self.inner.tell_if_over(&state);
+        self.inner.finish_if_over(&mut state);
     }
 
     /// Waits until the queue is closed and all items are done or lost.
@@ -496,6 +502,7 @@ impl<T: Send + 'static> Inner<T> {
         }
         let _outer = RestoreGivingOut(GIVING_OUT.replace(address));
 
+        let mut passed_over = 0;
         loop {
             let mut state = self.state.locked();
             let Some(first) = state.items.front() else {
@@ -505,14 +512,29 @@ impl<T: Send + 'static> Inner<T> {
                 return self.available.notify_one();
             };
             let pull = state.pulls.remove(worker);
+            let other_workers = state.pulls.len();
             let item = self.take(&mut state);
             drop(state);
             let (Some(pull), Some(item)) = (pull, item) else {
                 unreachable!("both were checked above");
             };
-            let work = Work::new(item, self.clone(), Some(worker));
+
+            // A paused worker is chosen last. It keeps its pull, because its recycling may be
+            // deferred.
+            if passed_over < other_workers && pull.is_paused() {
+                passed_over += 1;
+                self.release(|state| {
+                    state.items.push_front(item);
+                    if state.pulling.contains(worker) {
+                        state.pulls.add(worker, || pull.clone());
+                    }
+                });
+                continue;
+            }
+            passed_over = 0;
 
             // A worker that takes no more messages has not begun the item.
+            let work = Work::new(item, self.clone(), Some(worker));
             if let Err(mut work) = pull.deliver(work) {
                 let item = work.take_item();
                 self.release(|state| state.items.push_front(item));
@@ -530,7 +552,7 @@ impl<T: Send + 'static> Inner<T> {
         let mut state = self.state.locked();
         state.held -= 1;
         settle(&mut state);
-        self.tell_if_over(&state);
+        self.finish_if_over(&mut state);
     }
 
     /// Returns an item to the front of the queue, unless its worker has accessed it.
@@ -541,13 +563,41 @@ impl<T: Send + 'static> Inner<T> {
         }
     }
 
+    /// Counts the crash of a worker whose handler was abandoned, unless it has released its item.
+    /// The handler may still be using the item, which therefore stays held.
+    fn abandon(&self, handover: &Handover<T>) {
+        // The claim is made under the lock, so that `reclaim` finds the item counted.
+        let mut state = self.state.locked();
+        if handover.claim() {
+            state.crashed += 1;
+            state.abandoned += 1;
+            self.finish_if_over(&mut state);
+        }
+    }
+
+    /// Begins a worker's release of an item. Unless the item was written off, the queue does not
+    /// finish before the caller has settled it.
+    fn reclaim(&self, handover: &Handover<T>) -> Custody {
+        if handover.claim() {
+            return Custody::Held;
+        }
+
+        let mut state = self.state.locked();
+        if state.is_over() {
+            return Custody::WrittenOff;
+        }
+        state.abandoned -= 1;
+        Custody::Abandoned
+    }
+
     /// Records that a worker has dropped an item that it had begun.
-    fn crashed(self: &Arc<Self>, mut item: Item<T>, worker: Option<WorkerId>) {
+    fn crashed(self: &Arc<Self>, mut item: Item<T>, worker: Option<WorkerId>, custody: Custody) {
+        let new_crashes = u64::from(custody != Custody::Abandoned);
         if item.attempt < self.attempts {
             item.attempt += 1;
             item.crashed_with = worker;
             return self.settle(|state| {
-                state.crashed += 1;
+                state.crashed += new_crashes;
                 state.redelivered += 1;
                 state.items.push_back(item);
             });
@@ -555,10 +605,17 @@ impl<T: Send + 'static> Inner<T> {
 
         {
             let mut state = self.state.locked();
-            state.crashed += 1;
+            state.crashed += new_crashes;
             state.lost += 1;
         }
+        self.report_lost(item);
 
+        // The item is held until now, so that the queue does not finish before the callback.
+        self.settle(|_| {});
+    }
+
+    /// Passes a lost item to the callback.
+    fn report_lost(&self, item: Item<T>) {
         // This can run during unwinding, so a second panic must not escape.
         let told = crate::failure::panics::contain(|| match &self.on_lost {
             Some(on_lost) => on_lost(item.value),
@@ -567,12 +624,16 @@ impl<T: Send + 'static> Inner<T> {
         if told.is_err() {
             tracing::error!("the callback for lost work panicked");
         }
-
-        // The item is held until now, so that the queue does not finish before the callback.
-        self.settle(|_| {});
     }
 
-    fn tell_if_over(&self, state: &State<T>) {
+    fn finish_if_over(&self, state: &mut State<T>) {
+        // An abandoned handler may never return, so the queue does not wait for its item alone.
+        if state.is_closed && state.items.is_empty() && state.held == state.abandoned {
+            state.lost += state.abandoned as u64;
+            state.held = 0;
+            state.abandoned = 0;
+        }
+
         if state.is_over() {
             self.available.notify_waiters();
             self.over.notify_waiters();

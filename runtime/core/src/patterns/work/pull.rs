@@ -11,11 +11,14 @@ use treewarden_base::sync::MutexExt;
 
 use super::{Handover, Inner, Work, WorkQueue};
 use crate::{
+    AddressState,
     actor::{
         Actor,
-        cell::{Cell, Resource},
+        cell::{Cell, Core, Resource},
         context::Context,
+        deadlock::Target,
     },
+    failure::exit::ExitReason,
     message::{
         envelope::{Envelope, MessageContext, Reservation, ReservationGuard},
         scope,
@@ -30,6 +33,27 @@ pub(super) trait Pull<T: Send + 'static>: Send + Sync {
     /// Delivers the item, or returns it if the worker is known to take no more messages. After any
     /// other failure, the item is dropped, which returns it to the queue.
     fn deliver(self: Arc<Self>, work: Work<T>) -> Result<(), Work<T>>;
+
+    /// Returns whether the worker handles no messages for now, because it is about to be recycled.
+    fn is_paused(&self) -> bool;
+}
+
+/// The last item that reached a handler of a worker.
+pub(super) struct Received<T> {
+    handover: Weak<Handover<T>>,
+    /// The number of messages that the actor had handled, including that of the item.
+    handled: u64,
+}
+
+impl<T> Received<T> {
+    /// Returns whether the incarnation has exited because the handler of this item hung. An earlier
+    /// handler may have passed its item to a task that still works on it.
+    fn has_hung(&self, core: &Core) -> bool {
+        // Resources can end ahead of the exit, when the last exit is still an earlier one.
+        core.handled() == self.handled
+            && core.state() != AddressState::Running
+            && matches!(core.last_exit(), Some(ExitReason::Hung))
+    }
 }
 
 impl<T: Send + 'static> WorkQueue<T> {
@@ -63,6 +87,7 @@ impl<T: Send + 'static> WorkQueue<T> {
                 make: Some(Box::new(message)),
                 resource_key: None,
                 in_mailbox: None,
+                received: None,
             }),
         });
 
@@ -97,8 +122,20 @@ struct Membership<T: Send + 'static> {
 
 impl<T: Send + 'static> Resource for Membership<T> {
     fn end(&self) {
-        if let Some(queue) = self.queue.upgrade() {
-            queue.state.locked().workers.remove(self.worker);
+        let Some(queue) = self.queue.upgrade() else {
+            return;
+        };
+        let mut state = queue.state.locked();
+        let owner = state.workers.remove(self.worker);
+        let received = state.received.remove(&self.worker);
+        drop(state);
+
+        if let Some(owner) = owner.as_ref().and_then(Weak::upgrade)
+            && let Some(received) = received
+            && received.has_hung(Target::core(&*owner))
+            && let Some(handover) = received.handover.upgrade()
+        {
+            queue.abandon(&handover);
         }
     }
 }
@@ -117,6 +154,8 @@ struct State<M, T: Send + 'static> {
     /// leaves the mailbox.
     resource_key: Option<usize>,
     in_mailbox: Option<Arc<Handover<T>>>,
+    /// Set if the message leaves the mailbox for a handler.
+    received: Option<Received<T>>,
 }
 
 type Make<M, T> = Box<dyn FnOnce(Work<T>) -> M + Send>;
@@ -156,6 +195,12 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
         }
         Ok(())
     }
+
+    fn is_paused(&self) -> bool {
+        self.owner
+            .upgrade()
+            .is_some_and(|owner| owner.core.is_renewing() && !owner.core.is_renewal_deferred())
+    }
 }
 
 impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
@@ -164,25 +209,34 @@ impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
     }
 
     // The run loop calls this just before it passes the message to a handler.
-    fn is_void(&self, _handled: u64) -> bool {
-        if let Some(handover) = &self.state.locked().in_mailbox {
+    fn is_void(&self, handled: u64) -> bool {
+        let mut state = self.state.locked();
+        if let Some(handover) = &state.in_mailbox {
             handover.set_in_transit(false);
+            state.received = Some(Received {
+                handover: Arc::downgrade(handover),
+                handled: handled + 1,
+            });
         }
         false
     }
 
     fn release(self: Arc<Self>) {
-        let resource_key = {
+        let (resource_key, received) = {
             let mut state = self.state.locked();
             state.in_mailbox = None;
-            state.resource_key.take()
+            (state.resource_key.take(), state.received.take())
         };
         let Some(key) = resource_key else {
             return;
         };
 
         if let Some(queue) = self.queue.upgrade() {
-            queue.state.locked().pulling.remove(self.worker);
+            let mut state = queue.state.locked();
+            state.pulling.remove(self.worker);
+            if let Some(received) = received {
+                state.received.insert(self.worker, received);
+            }
         }
         if let Some(owner) = self.owner.upgrade() {
             drop(owner.core.disown(key, &*self));
