@@ -174,7 +174,7 @@ impl<M: RemoteMessage> Bucket<M> {
                 if self.actors.count() == 0 {
                     return true;
                 }
-                self.actors.stop_idle(Duration::ZERO);
+                self.actors.stop_finished();
                 self.report_stops();
             }
 

@@ -325,13 +325,27 @@ impl<M: Send + 'static> Actors<M> {
 
     /// Stops the actors that have no work, and have had no call for `idle_time`.
     pub(super) fn stop_idle(&self, idle_time: Duration) {
+        self.stop_where(|entry, now| {
+            now.duration_since(entry.called_at) >= idle_time && !entry.has_work(now)
+        });
+    }
+
+    /// Stops the actors that have no work, and no task whose result a stop would drop.
+    pub(super) fn stop_finished(&self) {
+        // The work is read again, because a task delivers its result just before it stops counting.
+        self.stop_where(|entry, now| {
+            !entry.has_work(now) && !entry.has_tasks() && !entry.has_work(now)
+        });
+    }
+
+    /// Stops the actors that meet a condition, unless their keys have a backlog.
+    fn stop_where(&self, may_stop: impl Fn(&Entry<M>, Instant) -> bool) {
         let mut state = self.state.locked();
         state.abandon_dropped_asks();
 
         let now = Instant::now();
         for (key, entry) in &state.entries {
-            let is_idle = now.duration_since(entry.called_at) >= idle_time;
-            if is_idle && !entry.has_work(now) && !state.backlogs.contains_key(key) {
+            if may_stop(entry, now) && !state.backlogs.contains_key(key) {
                 entry.stop();
             }
         }
@@ -438,6 +452,11 @@ impl<M: Send + 'static> Entry<M> {
             || self.actor.is_handling()
             || self.actor.has_stashed()
             || open_replies.any(|replies| replies.are_awaited(now))
+    }
+
+    fn has_tasks(&self) -> bool {
+        let details = self.host.inspect().children;
+        details.iter().any(|detail| &*detail.kind == "tasks")
     }
 
     fn stop(&self) {
