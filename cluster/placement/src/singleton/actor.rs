@@ -19,8 +19,12 @@ use treewarden_cluster::{
     remote::RemoteMessage,
     singleton::{SingletonConfig, SingletonOptions, Term},
 };
-use treewarden_runtime::{Actor, AddressState, Failure, Init, WeakActorRef};
-use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, TaskContext};
+use treewarden_runtime::{
+    Actor, ActorRef, AddressState, ExitReason, Failure, Init, Monitor, MonitorEvent, WeakActorRef,
+};
+use treewarden_supervisor::{
+    AutoShutdown, Backoff, Child, Restart, Shutdown, Supervisor, TaskContext,
+};
 
 use super::{Deposed, Owner, presence::Presence, tree_child};
 
@@ -41,6 +45,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// The actor's state does not move: each holder builds a new actor. An actor that fails, also at its
 /// start, is restarted with a backoff from 100 ms to 10 s, and never stops the enclosing tree. If its
 /// first start on a holder fails, that node is no candidate during the backoff, so the next one tries.
+/// The same applies if a restart fails with [`Failure::permanent`]. The queued tells then become dead
+/// letters.
 ///
 /// A start has no time limit, unless you [configure](Self::configure_actor) a
 /// [`start_timeout`](Child::start_timeout). If the actor runs nowhere for 10 seconds beyond the
@@ -58,7 +64,12 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   the calls that any node has accepted for it, and to send its deferred replies. Asks that it has
 ///   not begun go to the next holder, and tells that are left over become dead letters.
 ///   An actor that exits or waits for its restart is not restarted, which ends that time early.
+///   A [recycled](Child::recycle) actor starts again, and continues with the calls.
 ///   Its own calls to the name do not wait for the next holder.
+/// - A [task](treewarden_runtime::Context::pipe) delays a handover only through a deferred reply.
+///   The actor's stop waits for the other tasks, but drops their results. To handle those results,
+///   [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also handles its
+///   mailbox after it has lost its majority, so it can overlap with its successor.
 /// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
 ///   They can therefore tell each other while they finish their calls.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
@@ -218,7 +229,8 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
             presence.clone().run::<M>(cx)
         });
 
-        // The tree exits only if the actor's first start in a term fails. The cause may be this node.
+        // The tree exits if the actor's first start in a term fails, or a later one fails permanently.
+        // The cause may be this node.
         let candidate = tree_child(
             name.clone(),
             node.clone(),
@@ -235,8 +247,13 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
                 let holder =
                     Child::task("name", move |cx| holder.clone().run(cx, own_actor.clone()));
 
-                // The task limits its own wait.
-                tree.child(holder.shutdown(Shutdown::Infinity))
+                // The task ends the term by returning, and limits its own wait in a handover.
+                let holder = holder
+                    .restart(Restart::Transient)
+                    .significant(true)
+                    .shutdown(Shutdown::Infinity);
+                tree.auto_shutdown(AutoShutdown::AnySignificant)
+                    .child(holder)
             },
         );
 
@@ -268,6 +285,8 @@ struct NameHolder {
 impl NameHolder {
     /// Registers the actor's name until the tree shuts down. In a handover, it then delays the
     /// actor's stop until its calls are done, because the actor stops only after this task.
+    ///
+    /// Returns before a shutdown if the actor's restart has failed permanently.
     async fn run<M: RemoteMessage>(
         self,
         cx: TaskContext,
@@ -275,24 +294,44 @@ impl NameHolder {
     ) -> Result<(), Failure> {
         let actor = own_actor.get().and_then(WeakActorRef::upgrade);
         let actor = actor.ok_or_else(|| Failure::msg("the singleton's actor has not started"))?;
+        let monitor = actor.monitor();
         self.node.groups().register(&self.name, &actor)?;
         cx.ready();
 
-        cx.cancelled().await;
+        let failure = tokio::select! {
+            biased;
+            () = cx.cancelled() => None,
+            failure = permanently_failed_restart(&actor, monitor) => Some(failure),
+        };
         self.node.groups().unregister_singleton(&self.name, &actor);
 
+        match failure {
+            None => self.hand_over(&actor).await,
+            Some(failure) => tracing::warn!(
+                singleton = &*self.name,
+                %failure,
+                "the restart of the singleton's actor failed permanently, so this node ends its term"
+            ),
+        }
+        Ok(())
+    }
+
+    /// Waits until the actor has handled its accepted calls, for at most [`DRAIN_TIMEOUT`].
+    async fn hand_over<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
+        // Running tasks do not count, because an actor that polls with a chain of tasks would use up
+        // the whole time in each handover.
         let groups = self.node.groups();
         let finished = async {
-            groups.finish_calls(&actor).await;
+            groups.finish_calls(actor).await;
             while actor.queue_depth() > 0 || actor.is_handling() || actor.has_stashed() {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };
 
-        // The wait also ends if the actor is not running, because nothing empties its mailbox then.
+        // The wait also ends if the actor has exited, because nothing empties its mailbox then.
         // A deposed holder that worked off its mailbox would overlap with its successor.
         let interrupted = async {
-            while actor.state() == AddressState::Running && !self.deposed.is_set() {
+            while is_running_or_recycled(actor) && !self.deposed.is_set() {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };
@@ -321,8 +360,30 @@ impl NameHolder {
                  the queued asks go to the next holder if there is one, and the tells become dead letters"
             );
         }
-        Ok(())
     }
+}
+
+fn is_running_or_recycled<M>(actor: &ActorRef<M>) -> bool {
+    // The state is read again, because the next incarnation can start between the first two reads.
+    let is_running = || actor.state() == AddressState::Running;
+    is_running() || actor.is_recycled() || is_running()
+}
+
+/// Resolves when a permanent failure has left the actor stopped. It does not resolve for an actor
+/// that stays stopped because of its restart type, or at the request of an operator.
+async fn permanently_failed_restart<M>(actor: &ActorRef<M>, mut monitor: Monitor) -> Failure {
+    while let Some(event) = monitor.next().await {
+        if let MonitorEvent::Down {
+            reason: ExitReason::Failed(failure),
+            ..
+        } = event
+            && failure.is_permanent()
+            && actor.state() == AddressState::Stopped
+        {
+            return failure;
+        }
+    }
+    std::future::pending().await
 }
 
 impl<M> fmt::Debug for Singleton<M> {

@@ -1,11 +1,12 @@
 //! The actors of a [`Keyed`]. `lives` has the cases of one node, and `moves` those of a cluster.
 //! `overload` has those of full mailboxes, `stops` those of graceful stops, and `reports` those of
-//! logs and health checks.
+//! logs and health checks. `singletons` runs the same actor as a singleton.
 
 mod lives;
 mod moves;
 mod overload;
 mod reports;
+mod singletons;
 mod stops;
 
 use std::collections::BTreeMap;
@@ -73,6 +74,10 @@ enum Msg {
     /// Starts a task that takes this time. Notes are stashed until it sends `Loaded`.
     Load(Duration),
     Loaded,
+    /// Starts a task that takes this time, and whose result is a note.
+    Pipe(Duration, u32),
+    /// Starts a short task whose result is this message again.
+    Poll,
     /// Starts a timer that keeps the room busy for half of each period.
     Tick(Duration),
     Stop,
@@ -187,6 +192,8 @@ impl Actor for Room {
                 self.is_loading = true;
                 cx.pipe(sleep(time), |()| Msg::Loaded).await;
             }
+            Msg::Pipe(time, number) => cx.pipe(sleep(time), move |()| Msg::Note(number)).await,
+            Msg::Poll => cx.pipe(sleep(SECOND / 10), |()| Msg::Poll).await,
             Msg::Loaded => {
                 self.is_loading = false;
                 cx.unstash();
