@@ -138,19 +138,17 @@ impl QueueDiscipline {
             count,
             weight_bytes,
         };
-        match (self, tag) {
-            (Self::Adaptive(queue), Tag::Stamped(_, criticality)) => {
+        match (self, tag, shortage) {
+            (Self::Adaptive(queue), Tag::Stamped(_, criticality), _) => {
                 if queue.is_hopeless(criticality) {
                     Admission::Newcomer
                 } else {
                     others(queue.yielding_to(criticality))
                 }
             }
-            _ if shortage.is_none() => others((0, 0)),
-            (Self::Fair(queue), Tag::Keyed(key))
-                if shortage.is_some_and(|it| queue.yields_to(key, weight_bytes.max(1), it)) =>
-            {
-                others(queue.all_but(key))
+            (_, _, None) => others((0, 0)),
+            (Self::Fair(queue), Tag::Keyed(key), Some(shortage)) => {
+                others(queue.yielding_to(key, weight_bytes, shortage))
             }
             _ => Admission::Newcomer,
         }

@@ -14,9 +14,9 @@
 //! * Messages of one key are served in arrival order, and the newest is displaced first.
 //! * The length of a queue is its weight if the mailbox lacks bytes, and otherwise its number of
 //!   messages.
-//! * A new message is refused if its own queue is the longest or would become the longest.
-//!   Otherwise it displaces as many messages from the longest queues as necessary, provided that
-//!   this can free enough capacity. Weightless messages lengthen a queue but free no weight.
+//! * A new message displaces messages from the longest queue, but only while that queue is longer
+//!   than the new message's own would be. If this cannot free enough capacity, the new message is
+//!   refused and displaces nothing. Weightless messages lengthen a queue but free no weight.
 //! * An empty queue is removed together with its credit, so an idle key accumulates none.
 //! * Messages in reserved slots are in a [`ReservedQueue`], which decides when they are served.
 
@@ -42,12 +42,10 @@ pub(super) struct FairQueue {
     quantum: usize,
     quantum_max: usize,
     len: usize,
-    weight_bytes: usize,
 }
 
 struct KeyQueue {
     waiting: VecDeque<Weighed>,
-    weight_bytes: usize,
     cost: usize,
     left_to_spend: usize,
 }
@@ -73,7 +71,6 @@ impl FairQueue {
             quantum: 1,
             quantum_max: weight_bytes_max.map_or(1, |max| (max / TURNS_FOR_THE_HEAVIEST).max(1)),
             len: 0,
-            weight_bytes: 0,
         }
     }
 
@@ -83,7 +80,6 @@ impl FairQueue {
 
     pub(super) fn push(&mut self, message: Weighed, key: u64) {
         let cost = cost_of(&message);
-        let weight_bytes = message.weight_bytes;
         let earlier = if self.len == 0 { 1 } else { self.quantum };
         self.quantum = earlier.max(cost).min(self.quantum_max);
 
@@ -92,7 +88,6 @@ impl FairQueue {
             round.push_back(key);
             KeyQueue {
                 waiting: VecDeque::new(),
-                weight_bytes: 0,
                 cost: 0,
                 left_to_spend: 0,
             }
@@ -100,38 +95,59 @@ impl FairQueue {
         self.by_cost.remove(&(queue.cost, key));
         self.by_len.remove(&(queue.waiting.len(), key));
         queue.cost += cost;
-        queue.weight_bytes += weight_bytes;
         queue.waiting.push_back(message);
         self.by_cost.insert((queue.cost, key));
         self.by_len.insert((queue.waiting.len(), key));
         self.len += 1;
-        self.weight_bytes += weight_bytes;
     }
 
     pub(super) fn push_reserved(&mut self, value: Slot, precedence: Precedence) {
         self.reserved.push(value, precedence);
     }
 
-    /// Returns the number and total weight of the messages of all other keys.
-    pub(super) fn all_but(&self, key: u64) -> (usize, usize) {
-        let own = self.queues.get(&key);
-        let own = own.map_or((0, 0), |queue| (queue.waiting.len(), queue.weight_bytes));
-        (self.len - own.0, self.weight_bytes - own.1)
-    }
-
-    /// Returns whether a new message with this key and cost may displace others, which requires
-    /// that its own queue stays shorter than the longest.
-    pub(super) fn yields_to(&self, key: u64, cost: usize, shortage: Shortage) -> bool {
-        let longest = |all: &BTreeSet<(usize, u64)>| all.last().map_or(0, |&(length, _)| length);
+    /// Returns the number and total weight of the messages that a new message with this key and
+    /// weight may displace. The count stops as soon as they would make room for it.
+    pub(super) fn yielding_to(
+        &self,
+        key: u64,
+        weight_bytes: usize,
+        shortage: Shortage,
+    ) -> (usize, usize) {
         let own = self.queues.get(&key);
         match shortage {
             Shortage::Slot => {
-                own.map_or(0, |queue| queue.waiting.len()) + 1 < longest(&self.by_len)
+                let own_len = own.map_or(0, |queue| queue.waiting.len()) + 1;
+                let longest = self.by_len.last().map_or(0, |&(len, _)| len);
+                (usize::from(longest > own_len), 0)
             }
             Shortage::Bytes => {
-                own.map_or(0, |queue| queue.cost).saturating_add(cost) < longest(&self.by_cost)
+                let queued_cost = own.map_or(0, |queue| queue.cost);
+                let own_cost = queued_cost.saturating_add(weight_bytes.max(1));
+                self.messages_above(own_cost, weight_bytes)
             }
         }
+    }
+
+    /// Returns the number and total weight of the messages that must go so that no queue costs more
+    /// than `level`. The count stops at `enough_bytes`, which limits the time under the lock.
+    fn messages_above(&self, level: usize, enough_bytes: usize) -> (usize, usize) {
+        let longest_first = self.by_cost.iter().rev();
+        let mut count = 0;
+        let mut weight_bytes = 0;
+        for &(mut cost, key) in longest_first.take_while(|&&(cost, _)| cost > level) {
+            let mut newest_first = self.queues[&key].waiting.iter().rev();
+            while cost > level
+                && let Some(message) = newest_first.next()
+            {
+                cost -= cost_of(message);
+                count += 1;
+                weight_bytes += message.weight_bytes;
+                if weight_bytes >= enough_bytes {
+                    return (count, weight_bytes);
+                }
+            }
+        }
+        (count, weight_bytes)
     }
 
     /// Takes the newest message out of the longest queue that has another key.
@@ -177,11 +193,9 @@ impl FairQueue {
         let queue = self.queues.get_mut(&key)?;
         let message = end(&mut queue.waiting)?;
         self.len -= 1;
-        self.weight_bytes -= message.weight_bytes;
         self.by_cost.remove(&(queue.cost, key));
         self.by_len.remove(&(queue.waiting.len() + 1, key));
         queue.cost -= cost_of(&message);
-        queue.weight_bytes -= message.weight_bytes;
         if queue.waiting.is_empty() {
             self.queues.remove(&key);
             // The key is usually first in the round. It is elsewhere only after a displacement,

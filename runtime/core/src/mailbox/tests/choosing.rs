@@ -470,6 +470,75 @@ fn a_flooding_key_neither_starves_nor_displaces_the_others() {
 }
 
 #[test]
+fn heavy_message_displaces_only_from_queues_longer_than_its_own() {
+    let mailbox = Mailbox::bounded(1000)
+        .weigh(100, |letter: &Letter| letter.weight_bytes)
+        .fair_by(|letter: &Letter| letter.key);
+    let queue = queue(&mailbox);
+    let weighing = |key, weight_bytes| Letter {
+        weight_bytes,
+        ..keyed(0, key)
+    };
+    for (key, count) in [(1, 46), (2, 29), (3, 25)] {
+        push_all(&queue, (0..count).map(|_| weighing(key, 1)));
+    }
+
+    // With 11 more bytes the third key has 36, and the first has only 10 above that.
+    for weight_bytes in [20, 11] {
+        let pushed = queue.try_push(weighing(3, weight_bytes));
+        assert!(matches!(pushed, Err(Rejected::Refused(_))), "{pushed:?}");
+    }
+    let Ok(Pushed::Displaced(letters)) = queue.try_push(weighing(3, 10)) else {
+        panic!("expected to displace");
+    };
+    let keys: Vec<_> = letters.iter().map(|letter| letter.key).collect();
+    assert_eq!(keys, [1; 10]);
+}
+
+#[test]
+fn key_within_its_share_of_the_bytes_loses_no_message() {
+    const KEYS: usize = 4;
+    const SHARE: usize = 50;
+    let mailbox = Mailbox::bounded(1000)
+        .weigh(KEYS * SHARE, |letter: &Letter| letter.weight_bytes)
+        .fair_by(|letter: &Letter| letter.key);
+
+    for seed in seeds() {
+        let queue = queue(&mailbox);
+        let mut random = Random::new(seed);
+        let mut bytes = [0; KEYS];
+        for number in 0..if cfg!(miri) { 200 } else { 2000 } {
+            let key = random.below(KEYS as u64);
+            let weight_max = [5, 5, 30, 120][random.below(4) as usize];
+            let weight_bytes = 1 + random.below(weight_max) as usize;
+            let sent = Letter {
+                weight_bytes,
+                ..keyed(number, key)
+            };
+
+            bytes[key as usize] += weight_bytes;
+            let lost = match queue.try_push(sent) {
+                Ok(Pushed::Queued) => Vec::new(),
+                Ok(Pushed::Displaced(letters)) => letters,
+                Err(Rejected::Refused(letter)) => vec![letter],
+                other => panic!("seed {seed}: {other:?}"),
+            };
+            for letter in lost {
+                let own = &mut bytes[letter.key as usize];
+                assert!(*own > SHARE, "seed {seed}: {letter:?} with {own} bytes");
+                *own -= letter.weight_bytes;
+            }
+
+            if random.below(2) == 0
+                && let Some(letter) = pop(&queue)
+            {
+                bytes[letter.key as usize] -= letter.weight_bytes;
+            }
+        }
+    }
+}
+
+#[test]
 fn fair_mailbox_keeps_weight_limit_with_weightless_messages() {
     let mailbox = Mailbox::bounded(1000)
         .weigh(100, |letter: &Letter| letter.weight_bytes)
