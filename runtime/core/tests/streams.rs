@@ -333,6 +333,38 @@ async fn sink_waits_for_capacity_and_returns_rejected_items() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn waiting_item_of_a_sink_is_not_overtaken_by_a_later_tell() {
+    let log = Log::default();
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let pool = System::new("test")
+        .spawn_with(options, Pool::new(&log))
+        .expect("no name to clash");
+    let mut sink = pool.sink(Msg::Item);
+    sink.feed(1_u64).await.unwrap();
+    sink.feed(2_u64).await.unwrap();
+    pool.tell(Msg::Item(3)).await.unwrap();
+    sink.flush().await.unwrap();
+    settle().await;
+    assert_eq!(taken(&log), "1 2 3");
+}
+
+#[tokio::test(start_paused = true)]
+async fn dropped_sink_withdraws_its_waiting_item() {
+    let log = Log::default();
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));
+    let pool = System::new("test")
+        .spawn_with(options, Pool::new(&log))
+        .expect("no name to clash");
+    let mut sink = pool.sink(Msg::Item);
+    sink.feed(1_u64).await.unwrap();
+    sink.feed(2_u64).await.unwrap();
+    drop(sink);
+    pool.tell(Msg::Item(3)).await.unwrap();
+    settle().await;
+    assert_eq!(taken(&log), "1 3");
+}
+
+#[tokio::test(start_paused = true)]
 async fn sink_obeys_the_first_refusal_of_a_custom_policy() {
     struct RefusesOnce(AtomicU64);
     impl OverflowPolicy for RefusesOnce {

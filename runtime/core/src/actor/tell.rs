@@ -312,6 +312,45 @@ impl<M> Drop for Tell<'_, M> {
     }
 }
 
+/// A [`Tell`] that owns its target, so that it can be stored beside the sender's reference.
+pub(crate) struct OwnedTell<M> {
+    cell: Arc<Cell<M>>,
+    stage: Option<Box<Stage<M>>>,
+}
+
+impl<M: Send + 'static> OwnedTell<M> {
+    /// Continues a tell whose message a full mailbox has rejected. It joins the wait list at once.
+    pub(crate) fn after_full(cell: Arc<Cell<M>>, envelope: Envelope<M>) -> Self {
+        let stage = Tell::not_queued(&cell, Rejected::Full(envelope));
+        Self { cell, stage }
+    }
+}
+
+impl<M: Send + 'static> Future for OwnedTell<M> {
+    type Output = Result<(), TellError<M>>;
+
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        let Self { cell, stage } = self.get_mut();
+        let mut tell = Tell {
+            cell,
+            stage: ManuallyDrop::new(stage.take()),
+        };
+        let polled = Pin::new(&mut tell).poll(cx);
+        *stage = tell.stage.take();
+        polled
+    }
+}
+
+impl<M> Drop for OwnedTell<M> {
+    // Withdraws a waiting message.
+    fn drop(&mut self) {
+        drop(Tell {
+            cell: &self.cell,
+            stage: ManuallyDrop::new(self.stage.take()),
+        });
+    }
+}
+
 impl<M> fmt::Debug for Tell<'_, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self.stage.as_deref() {

@@ -21,7 +21,7 @@ use crate::actor::cell::poll_budget::YieldNow;
 use crate::actor::context::Context;
 use crate::actor::reference::ActorRef;
 use crate::actor::tasks::owned::OwnedTask;
-use crate::actor::tell::Tell;
+use crate::actor::tell::{OwnedTell, Tell};
 use crate::base::dead_letter_reason::DeadLetterReason;
 use crate::failure::panics::{self, Contained};
 use crate::mailbox::Rejected;
@@ -324,6 +324,9 @@ impl<T> Stream for ReceiverStream<T> {
 
 /// An actor as a [`Sink`]: made by [`ActorRef::sink`]. It is ready when its last message has been
 /// queued; closing it does not stop the actor.
+///
+/// A message that waits for capacity keeps its place ahead of later messages, as that of a
+/// [`tell`](ActorRef::tell) does. Dropping the sink withdraws it, unless it has been queued.
 pub struct ActorSink<M, F> {
     target: ActorRef<M>,
     message: F,
@@ -396,9 +399,10 @@ impl<M: Send + 'static, T, F: FnMut(T) -> M> Sink<T> for ActorSink<M, F> {
                 }));
                 Ok(())
             }
-            Err(Rejected::Full(Envelope { message, .. })) => {
-                let target = self.target.clone();
-                self.telling = Some(Box::pin(async move { target.tell(message).await }));
+            // The message joins the wait list now, so that no later message overtakes it.
+            Err(Rejected::Full(envelope)) => {
+                let cell = self.target.cell.clone();
+                self.telling = Some(Box::pin(OwnedTell::after_full(cell, envelope)));
                 Ok(())
             }
             Err(rejected) => Err(self.target.cell.tell_error(rejected)),
