@@ -3,7 +3,11 @@
 
 use std::{
     panic::Location,
-    sync::{Arc, Mutex, OnceLock, mpsc},
+    sync::{
+        Arc, Mutex, OnceLock,
+        atomic::{AtomicUsize, Ordering::Relaxed},
+        mpsc,
+    },
     time::Duration,
 };
 
@@ -12,7 +16,7 @@ use futures_util::FutureExt;
 use tokio::time::{Instant, sleep};
 use treewarden_runtime::{
     Actor, ActorRef, Context, Dispatcher, Failure, HandlerBudget, Mailbox, PushError, Shedding,
-    SpawnOptions, System, Work, WorkQueue,
+    SpawnOptions, System, Work, WorkCounts, WorkQueue,
     host::{HostHandle, HostSpec, Life},
 };
 
@@ -771,7 +775,7 @@ async fn pull_functions_of_many_workers_may_panic_for_one_item() {
     }
 
     let system = system();
-    let queue = WorkQueue::new(1);
+    let queue = WorkQueue::builder(1).redeliver(3000).build();
     let spawn = |_| system.spawn(Fussy(queue.clone()));
     let workers: Vec<_> = (0..3000).map(spawn).collect();
     sleep(SECOND).await;
@@ -853,26 +857,116 @@ async fn pulled_items_do_not_starve_a_waiting_sender() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn item_that_is_dropped_for_its_attempt_number_is_lost() {
+async fn task_that_drops_an_unread_item_returns_it_only_ten_times() {
     let queue = WorkQueue::builder(1).redeliver(1).build();
     queue.push(7).await.unwrap();
-    let first = queue.next().await.unwrap();
-    assert_eq!(*first, 7);
-    drop(first);
+    queue.close();
 
-    let second = queue.next().await.unwrap();
-    assert_eq!(second.attempt(), 2);
-    drop(second);
-    let counts = queue.counts();
-    assert_eq!((counts.waiting, counts.crashed, counts.lost), (0, 2, 1));
+    let mut attempts = Vec::new();
+    while let Some(work) = soon(queue.next()).await {
+        attempts.push(work.attempt());
+        assert!(attempts.len() < 100, "the item keeps returning");
+    }
+    assert_eq!(attempts, [1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2]);
+    assert_eq!((queue.counts().crashed, queue.counts().lost), (2, 1));
+}
+
+/// What a worker does with an item, instead of accessing it.
+#[derive(Clone, Copy, Debug)]
+enum Neglect {
+    DropInPull,
+    DropInHandler,
+    Fail,
+    KeepAndStop,
+    StopBeforeHandler,
+}
+
+/// Restarts a worker that neglects the only item of a queue, until the item is lost or the worker
+/// has pulled `pulls_max` times. Returns the number of pulls and the counters.
+async fn neglect_item(neglect: Neglect, pulls_max: usize) -> (usize, WorkCounts) {
+    struct Neglecting {
+        queue: WorkQueue<u64>,
+        neglect: Neglect,
+        pulls: Arc<AtomicUsize>,
+        pulls_max: usize,
+        kept: Vec<Work<u64>>,
+    }
+
+    impl Neglecting {
+        fn pull(&self, cx: &mut Context<Self>) {
+            if self.queue.counts().lost > 0 || self.pulls.load(Relaxed) == self.pulls_max {
+                return cx.stop();
+            }
+            self.pulls.fetch_add(1, Relaxed);
+            let is_passed_on = !matches!(self.neglect, Neglect::DropInPull);
+            self.queue
+                .pull(cx, move |work| is_passed_on.then_some(work));
+        }
+    }
+
+    impl Actor for Neglecting {
+        type Msg = Option<Work<u64>>;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            self.pull(cx);
+            if matches!(self.neglect, Neglect::StopBeforeHandler) {
+                cx.stop();
+            }
+            Ok(())
+        }
+
+        async fn handle(&mut self, work: Self::Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+            match self.neglect {
+                Neglect::DropInPull | Neglect::DropInHandler => {
+                    drop(work);
+                    self.pull(cx);
+                }
+                Neglect::Fail => return Err(Failure::msg("no connection")),
+                Neglect::KeepAndStop | Neglect::StopBeforeHandler => {
+                    self.kept.extend(work);
+                    cx.stop();
+                }
+            }
+            Ok(())
+        }
+    }
+
+    let system = system();
+    let queue = WorkQueue::new(1);
+    queue.push(7).await.unwrap();
+    let pulls = Arc::<AtomicUsize>::default();
+    for _ in 0..pulls_max {
+        let worker = system.spawn(Neglecting {
+            queue: queue.clone(),
+            neglect,
+            pulls: pulls.clone(),
+            pulls_max,
+            kept: Vec::new(),
+        });
+        soon(worker.closed()).await;
+    }
+    (pulls.load(Relaxed), queue.counts())
 }
 
 #[tokio::test(start_paused = true)]
-async fn reading_the_first_attempt_number_is_not_an_access() {
-    let queue = WorkQueue::new(1);
-    queue.push(7).await.unwrap();
-    assert_eq!(queue.next().await.unwrap().attempt(), 1);
-    assert_eq!((queue.counts().waiting, queue.counts().crashed), (1, 0));
+async fn actor_that_drops_an_unread_item_returns_it_only_ten_times() {
+    use Neglect::{DropInHandler, DropInPull, Fail, KeepAndStop};
+
+    for neglect in [DropInPull, DropInHandler, Fail, KeepAndStop] {
+        let (_, counts) = neglect_item(neglect, 10).await;
+        assert_eq!((counts.waiting, counts.crashed), (1, 0), "{neglect:?}");
+
+        let (pulls, counts) = neglect_item(neglect, 30).await;
+        let outcome = (pulls, counts.waiting, counts.crashed, counts.lost);
+        assert_eq!(outcome, (11, 0, 1, 1), "{neglect:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn item_that_reaches_no_handler_returns_without_limit() {
+    let (pulls, counts) = neglect_item(Neglect::StopBeforeHandler, 30).await;
+    assert_eq!((pulls, counts.waiting, counts.crashed), (30, 1, 0));
 }
 
 /// Returns a queue with one item, whose handler blocks its thread and has been abandoned. The

@@ -17,6 +17,12 @@ use treewarden_base::sync::MutexExt;
 
 use super::{Inner, Item, pull::WorkerId};
 
+/// How often workers may drop an item without accessing it, before such a drop counts as a crash.
+///
+/// The first drops are free, because the item is intact: a worker may have stashed it before a
+/// stop, or failed in its preparations. The limit ends the retries if that happens every time.
+const UNREAD_DROPS_MAX: u8 = 10;
+
 /// The state that a [`Work`] shares with its worker's pull while it is in the mailbox.
 pub(super) struct Handover<T> {
     /// The item, until its first access. The pull takes it back if the incarnation ends first.
@@ -53,18 +59,19 @@ impl<T> Handover<T> {
 /// An item that a worker holds. It dereferences to the item.
 ///
 /// Call [`done`](Self::done) when the work is finished. If you access the item and drop it before,
-/// the worker counts as crashed. Reading an [`attempt`](Self::attempt) above 1 is also an access.
+/// the worker counts as crashed.
 ///
-/// If the item is dropped before any access, or before its message has reached a handler, it
-/// returns to the head of the queue, and nothing is counted. To discard an item, call `done`.
+/// If you drop the item without accessing it, it returns to the head of the queue, and nothing is
+/// counted. An item returns in this way at most 10 times, and each further drop counts as a crash.
+/// To discard an item, call `done`.
+///
+/// If the worker ends while the item is still in its mailbox, the item always returns uncounted.
 #[must_use = "dropping it counts as a crash: call `done` when the work is finished"]
 pub struct Work<T: Send + 'static> {
     handover: Arc<Handover<T>>,
     /// The item, from its first access until it is settled.
     opened: OnceLock<Item<T>>,
     attempt: u32,
-    /// Whether the worker has read an attempt number above 1.
-    is_known_as_redelivered: AtomicBool,
     queue: Arc<Inner<T>>,
     worker: Option<WorkerId>,
 }
@@ -78,7 +85,6 @@ impl<T: Send + 'static> Work<T> {
                 is_in_transit: AtomicBool::new(false),
                 is_claimed: AtomicBool::new(false),
             }),
-            is_known_as_redelivered: AtomicBool::new(false),
             opened: OnceLock::new(),
             queue,
             worker,
@@ -131,14 +137,7 @@ impl<T: Send + 'static> Work<T> {
 
     /// Returns the attempt number, starting at 1. Above 1, a worker has crashed with the item
     /// before, and may have partly processed it.
-    ///
-    /// Reading a number above 1 counts as an access, so dropping the item afterwards is a crash.
     pub fn attempt(&self) -> u32 {
-        // A worker can reject a redelivered item by its number alone. If that were not counted, the
-        // item would return with the same number forever.
-        if self.attempt > 1 {
-            self.is_known_as_redelivered.store(true, Ordering::Relaxed);
-        }
         self.attempt
     }
 }
@@ -163,15 +162,23 @@ impl<T: Send + 'static> DerefMut for Work<T> {
 
 impl<T: Send + 'static> Drop for Work<T> {
     fn drop(&mut self) {
-        let is_accessed = self.opened.get().is_some() || *self.is_known_as_redelivered.get_mut();
-        let is_begun = is_accessed && !self.handover.is_in_transit.load(Ordering::Relaxed);
-        let Some(item) = self.try_take_item() else {
+        let is_accessed = self.opened.get().is_some();
+        let Some(mut item) = self.try_take_item() else {
             return;
+        };
+
+        let is_crash = if self.handover.is_in_transit.load(Ordering::Relaxed) {
+            false
+        } else if !is_accessed && item.unread_drops < UNREAD_DROPS_MAX {
+            item.unread_drops += 1;
+            false
+        } else {
+            true
         };
 
         match self.queue.reclaim(&self.handover) {
             Custody::WrittenOff => self.queue.report_lost(item),
-            custody if is_begun => self.queue.crashed(item, self.worker, custody),
+            custody if is_crash => self.queue.crashed(item, self.worker, custody),
             _ => self.queue.settle(|state| state.items.push_front(item)),
         }
     }

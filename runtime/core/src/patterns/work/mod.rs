@@ -173,6 +173,8 @@ struct Item<T> {
     value: T,
     /// The attempt number, starting at 1.
     attempt: u32,
+    /// How often the item has returned uncounted, because a worker dropped it without an access.
+    unread_drops: u8,
     /// Whether the item uses capacity, which it does until it is first given out.
     has_room: bool,
     /// The worker that last crashed with the item. Other workers are preferred for it.
@@ -434,6 +436,7 @@ impl<T: Send + 'static> Inner<T> {
         state.items.push_back(Item {
             value,
             attempt: 1,
+            unread_drops: 0,
             has_room,
             crashed_with: None,
         });
@@ -590,7 +593,7 @@ impl<T: Send + 'static> Inner<T> {
         Custody::Abandoned
     }
 
-    /// Records that a worker has dropped an item that it had begun.
+    /// Records that a worker has dropped an item that it had begun, or that is dropped too often.
     fn crashed(self: &Arc<Self>, mut item: Item<T>, worker: Option<WorkerId>, custody: Custody) {
         let new_crashes = u64::from(custody != Custody::Abandoned);
         if item.attempt < self.attempts {
