@@ -4,7 +4,9 @@ use std::future::pending;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_supervisor::{Backoff, Child, Restart, Shutdown, ShutdownPlan, Supervisor, Tree};
+use treewarden_supervisor::{
+    Backoff, Child, Recycle, Restart, Shutdown, ShutdownPlan, Supervisor, Tree,
+};
 
 use crate::common::{Log, Order, actor, puppet, settle, slow_to_stop, system};
 
@@ -193,4 +195,52 @@ async fn step_does_not_use_up_the_grace_period_of_the_shutdown() {
     sleep(SECOND).await;
     let report = ShutdownPlan::new().child("poll").run(&tree).await;
     assert_eq!(report.tree.dropped, ["/app/poll".into()]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn step_waits_for_its_child_if_the_supervisor_is_stopping() {
+    // The shutdown begins before the step, or during it.
+    for delay in [Duration::ZERO, 2 * SECOND] {
+        let children = [
+            slow_to_stop("last", 4 * SECOND),
+            slow_to_stop("consumer", 4 * SECOND),
+        ];
+        let tree = start(Supervisor::one_for_one("app").children(children)).await;
+        let stopped = tree.clone();
+        tokio::spawn(async move {
+            sleep(delay).await;
+            stopped.shutdown().await
+        });
+        settle().await;
+
+        let plan = ShutdownPlan::new().phase("drain", 5 * SECOND);
+        let report = plan.child("consumer").run(&tree).await;
+        assert_eq!(report.phases[0].took, 4 * SECOND);
+        assert!(report.is_clean(), "{report}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn step_waits_for_its_child_in_a_subtree_that_is_recycled() {
+    let web = Supervisor::one_for_one("web").child(slow_to_stop("consumer", 4 * SECOND));
+    let web = Child::from(web).recycle(Recycle::new().age(10 * SECOND));
+    let tree = start(Supervisor::one_for_one("app").child(web)).await;
+    sleep(11 * SECOND).await;
+
+    let report = ShutdownPlan::new().child("web/consumer").run(&tree).await;
+    assert!(report.phases[0].took >= 2 * SECOND, "{report}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn step_waits_for_connections_if_the_supervisor_is_stopping() {
+    let (clients, listener) = tokio::sync::mpsc::channel(1);
+    let server = Child::server("http", listener, |(), _| sleep(4 * SECOND));
+    let app = Supervisor::one_for_one("app").intensity(0, SECOND);
+    let tree = start(app.children([puppet("a", &Log::default()), server])).await;
+    clients.send(()).await.unwrap();
+    settle().await;
+
+    let plan = ShutdownPlan::new().action("give up", fail(tree.clone(), "a"));
+    let plan = plan.phase("drain", 5 * SECOND).child("http");
+    assert_eq!(plan.run(&tree).await.phases[1].took, 4 * SECOND);
 }

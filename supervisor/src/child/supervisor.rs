@@ -58,6 +58,7 @@ impl ChildKind for SupervisorKind {
     }
 
     fn join_restart_group(&mut self, group: RestartGroup) {
+        self.cell.core.locked().join_outer_group(group);
         self.cell
             .for_each_child(|entry| entry.kind.join_restart_group(group));
     }

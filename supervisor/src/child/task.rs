@@ -436,11 +436,13 @@ async fn run(
     };
     let mut contexts_live = true;
 
-    // The group applies only from the stop on. Until then, a loop would keep retrying its failed asks.
+    // The group applies only to the start, and from the stop on. In between, the supervisor does not
+    // wait for the task, and a loop would keep retrying its failed asks.
     let latest_command = commands.clone();
     let restart_group = || {
         let group = *readiness.restart_group.locked();
-        group.filter(|_| *latest_command.borrow() != ChildCommand::Run)
+        let is_starting = || !readiness.is_settled.load(Ordering::Acquire);
+        group.filter(|_| is_starting() || *latest_command.borrow() != ChildCommand::Run)
     };
 
     // The result is `None` if a command ends the future before it completes.

@@ -89,5 +89,6 @@ impl<H, R: Reason> Machine<H, R> {
             },
         );
         self.kill(key);
+        self.stop_awaiting_intake(key);
     }
 }

@@ -17,7 +17,7 @@
 //!
 //! A supervisor without intake and work goes straight to step 3, which is OTP's behavior.
 
-use std::collections::HashSet;
+use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
 
 use super::command::TimerSubject;
@@ -65,6 +65,8 @@ pub(super) struct Drain<R> {
     asked: HashSet<ChildKey>,
     /// The part of `asked` that has neither exited nor exceeded its time.
     awaited: HashSet<ChildKey>,
+    /// The intake that a group restart awaits before its other children, in reverse start order.
+    of_group: VecDeque<ChildKey>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,6 +88,7 @@ impl<R> Drain<R> {
             selected: HashSet::new(),
             asked: HashSet::new(),
             awaited: HashSet::new(),
+            of_group: VecDeque::new(),
         }
     }
 }
@@ -108,7 +111,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Returns whether this incarnation of the supervisor will never start the child again.
     pub(crate) fn is_finished_with(&self, key: ChildKey) -> bool {
-        self.exit_cause().is_some() || self.has_ended() || self.drain.asked.contains(&key)
+        self.exit_cause().is_some() || self.has_ended() || self.is_asked_as_intake(key)
     }
 
     /// Returns whether a requested shutdown is in steps 1 and 2.
@@ -145,17 +148,34 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Performs steps 1 and 2 for the group of a failed child. The exit of the intake is handled
-    /// when its turn in the group comes.
+    /// Begins steps 1 and 2 for the group of a failed child. `stop_group_intake` awaits the intake.
     pub(super) fn drain_group(&mut self, origin: ChildKey) {
         let after = (self.flags.strategy == Strategy::RestForOne).then_some(origin);
-        for key in self.intake_after(after) {
+        let intake = self.intake_after(after);
+        for &key in &intake {
             if self.is_running(key) {
                 self.tell_own_restart(key, self.restart_in_group(key));
                 self.command_end(key);
             }
         }
+        self.drain.of_group = intake.into();
         self.command_drain(DrainCommand::DropWork);
+    }
+
+    /// Returns the next intake of the stopping group that has yet to exit.
+    pub(super) fn next_intake_of_group(&mut self) -> Option<ChildKey> {
+        while let Some(&key) = self.drain.of_group.front() {
+            if self.is_live(key) {
+                return Some(key);
+            }
+            self.drain.of_group.pop_front();
+        }
+        None
+    }
+
+    /// Returns whether a group restart is in step 1, which includes this child.
+    pub(super) fn is_intake_of_group(&self, key: ChildKey) -> bool {
+        self.is_stopping_group() && self.drain.of_group.contains(&key)
     }
 
     /// Returns the children that stop in step 1, among all children or those after `after`.
@@ -197,8 +217,18 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Returns whether step 1 would have stopped this child, had it been running.
-    pub(super) fn is_selected_as_intake(&self, key: ChildKey) -> bool {
+    fn is_selected_as_intake(&self, key: ChildKey) -> bool {
         self.drain.selected.contains(&key)
+    }
+
+    /// Returns whether step 1 has asked this child to stop.
+    pub(super) fn is_asked_as_intake(&self, key: ChildKey) -> bool {
+        self.drain.asked.contains(&key)
+    }
+
+    pub(crate) fn is_live(&self, key: ChildKey) -> bool {
+        let child = self.children.get(key);
+        child.is_some_and(|child| child.status().is_live())
     }
 
     pub(super) fn is_running(&self, key: ChildKey) -> bool {
@@ -206,12 +236,34 @@ impl<H, R: Reason> Machine<H, R> {
         child.is_some_and(|child| child.status() == Status::Running)
     }
 
-    /// Asks a child to stop, without making that the supervisor's activity.
+    /// Asks intake to stop if it is running, and otherwise remembers it.
     fn stop_intake(&mut self, key: ChildKey, now: Duration) {
-        if !self.is_running(key) {
+        if self.is_running(key) {
+            self.ask_intake(key, now);
+        } else {
             self.drain.selected.insert(key);
-            return;
         }
+    }
+
+    /// Completes step 1 for the intake that is still starting when step 3 could begin. A spawn is
+    /// stopped at the end of its start instead; see `is_starting_spawn`.
+    pub(super) fn stop_starting_intake(&mut self, now: Duration) {
+        let is_starting_intake = |key: &ChildKey| {
+            self.is_selected_as_intake(*key)
+                && self.children.get(*key).is_some_and(|child| {
+                    let is_starting = child.status() == Status::Starting && !child.is_start_overdue;
+                    is_starting && !child.spec.is_spawn()
+                })
+        };
+        let watched = self.starts_out_of_turn.keys().copied();
+        let intake: Vec<_> = watched.filter(is_starting_intake).collect();
+        for key in intake {
+            self.ask_intake(key, now);
+        }
+    }
+
+    /// Asks a child to stop, without making that the supervisor's activity.
+    fn ask_intake(&mut self, key: ChildKey, now: Duration) {
         if !self.drain.asked.insert(key) {
             return;
         }
@@ -266,6 +318,11 @@ impl<H, R: Reason> Machine<H, R> {
             self.report(key, stalled);
             self.kill(key);
         }
+    }
+
+    /// Ends the wait of step 1 for a child that another deadline has killed.
+    pub(super) fn stop_awaiting_intake(&mut self, key: ChildKey) {
+        self.drain.awaited.remove(&key);
     }
 
     /// Records the exit of a child. Returns whether step 1 had asked for it.

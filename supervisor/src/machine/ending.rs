@@ -43,19 +43,25 @@ impl<H, R: Reason> Machine<H, R> {
         let status = busy_with.and_then(|key| Some(self.children.get(key)?.status()));
         let busy_with = busy_with.filter(|_| status.is_some_and(Status::is_live));
         let is_starting = status == Some(Status::Starting);
-        let stops_all_now = self.stops_together() && self.poll_drain();
-        if let Some(key) = busy_with.filter(|_| is_starting || stops_all_now) {
-            self.hand_over_deadline(key);
+        if let Some(starting) = busy_with.filter(|_| is_starting) {
+            self.hand_over_deadline(starting);
         }
-        if stops_all_now {
+
+        // Intake stops first even if it is starting. The cleanup of later children may need any
+        // other starting child.
+        self.stop_starting_intake(now);
+
+        let stopping = busy_with.filter(|_| !is_starting);
+        if self.stops_together() && self.poll_drain() {
+            if let Some(stopping) = stopping {
+                self.hand_over_deadline(stopping);
+            }
             return self.stop_together(cause, now);
         }
 
-        // A stop in progress ends first, because only one child stops at a time. Intake stops first
-        // even if it is starting. The cleanup of later children may need any other starting child.
-        let first = busy_with.filter(|key| !is_starting || self.is_selected_as_intake(*key));
+        // A stop in progress ends first, because only one child stops at a time.
         let last = self.children.last();
-        if let Some(stopping) = first
+        if let Some(stopping) = stopping
             && self.stop(stopping, self.restart_after_end(stopping, &cause), now) == Stopping::Waits
         {
             self.activity = Activity::StopAll {

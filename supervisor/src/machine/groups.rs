@@ -35,8 +35,36 @@ impl<H, R: Reason> Machine<H, R> {
             AfterGroupStop::Start if !is_new_failure => AfterGroupStop::Resume,
             then => then,
         };
-        let last = self.children.last();
-        self.stop_group_from(last, origin, then, now);
+        self.stop_group_intake(origin, then, now);
+    }
+
+    /// Awaits the intake of the group of `origin`, whose last work may need any other child, and then
+    /// stops those. The exit of each intake resumes this.
+    pub(super) fn stop_group_intake(
+        &mut self,
+        origin: ChildKey,
+        then: AfterGroupStop,
+        now: Duration,
+    ) {
+        if let Some(stopping) = self.next_intake_of_group()
+            && self.stop_in_group(stopping, now) == Stopping::Waits
+        {
+            self.activity = Activity::StopGroup {
+                origin,
+                then,
+                stopping,
+            };
+        } else {
+            self.stop_group_from(self.children.last(), origin, then, now);
+        }
+    }
+
+    fn stop_in_group(&mut self, key: ChildKey, now: Duration) -> Stopping {
+        // The child, or one of its descendants, may have started since the failure.
+        if self.is_live(key) {
+            self.join_restart_group(key);
+        }
+        self.stop(key, self.restart_in_group(key), now)
     }
 
     /// Makes the stopped siblings of `origin` restart with its group, as in OTP. This happens once
@@ -104,17 +132,8 @@ impl<H, R: Reason> Machine<H, R> {
                 |spec| spec.queue_on_group_restart
             };
 
-            // The child, or one of its descendants, may have started since the failure.
-            if self
-                .children
-                .get(key)
-                .is_some_and(|child| child.status().is_live())
-            {
-                self.join_restart_group(key);
-            }
-
             // If the child has to be awaited, its exit resumes this loop.
-            match self.stop(key, self.restart_in_group(key), now) {
+            match self.stop_in_group(key, now) {
                 Stopping::Waits => {
                     self.activity = Activity::StopGroup {
                         origin,

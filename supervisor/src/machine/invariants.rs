@@ -117,6 +117,7 @@ impl<H, R: Reason> Machine<H, R> {
         let is_awaited = self.busy_with() == Some(key);
         match child.status() {
             Status::Starting if is_together => false,
+            Status::Starting if self.is_asked_as_intake(key) => true,
             Status::Starting => is_awaited || self.starts_out_of_turn.contains_key(&key),
             Status::Stopping => is_awaited || is_together,
             _ => true,

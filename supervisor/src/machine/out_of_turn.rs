@@ -36,10 +36,9 @@ impl<H, R: Reason> Machine<H, R> {
         self.busy_with() != Some(key)
     }
 
-    /// Returns the dependencies of the awaited child whose restart must not wait for it.
-    pub(super) fn dependencies_to_restart(&self) -> Vec<ChildKey> {
-        let has_restarts = self.flags.strategy != Strategy::Dynamic && self.exit_cause().is_none();
-        let mut next = self.busy_with().filter(|_| has_restarts);
+    /// Returns the siblings that a child uses, directly or through others.
+    pub(super) fn dependencies_of(&self, user: ChildKey) -> HashSet<ChildKey> {
+        let mut next = Some(user);
         let mut unvisited = Vec::new();
         let mut dependencies = HashSet::new();
         while let Some(user) = next {
@@ -47,15 +46,28 @@ impl<H, R: Reason> Machine<H, R> {
             unvisited.extend(used.filter(|key| dependencies.insert(*key)));
             next = unvisited.pop();
         }
+        dependencies
+    }
 
-        let restarts_alone = |key: &ChildKey| {
+    /// Returns the dependencies of the awaited child whose exit or restart must not wait for it.
+    pub(super) fn dependencies_to_restart(&self) -> Vec<ChildKey> {
+        let has_restarts = self.flags.strategy != Strategy::Dynamic && self.exit_cause().is_none();
+        let Some(user) = self.busy_with().filter(|_| has_restarts) else {
+            return Vec::new();
+        };
+
+        let is_handled_alone = |key: &ChildKey| {
             let is_down = self.children.get(*key).is_some_and(|child| {
                 matches!(child.status(), Status::Ended | Status::Restarting)
                     && !child.spec.significant
             });
-            is_down && !self.takes_siblings(*key) && !self.is_held(*key)
+
+            // Such an exit restarts no group, and closes the address that the start may wait for.
+            let is_last_exit = self.awaited_start().is_some() && self.has_final_exit(*key);
+            is_down && (!self.takes_siblings(*key) || is_last_exit) && !self.is_held(*key)
         };
-        dependencies.into_iter().filter(restarts_alone).collect()
+        let dependencies = self.dependencies_of(user).into_iter();
+        dependencies.filter(is_handled_alone).collect()
     }
 
     /// Records that a child is starting out of turn, and sets its deadline.
@@ -94,10 +106,12 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Gives a deadline to each start that has none, after a shutdown has begun.
+    /// Gives a deadline to each start that has none, after a shutdown has begun. Intake has that of
+    /// its stop.
     pub(super) fn limit_starts(&mut self, now: Duration) {
         let is_unlimited = |key: &ChildKey| {
             self.starts_out_of_turn[key].is_none()
+                && !self.is_asked_as_intake(*key)
                 && self.children.get(*key).is_some_and(|child| {
                     child.status() == Status::Starting && !child.is_start_overdue
                 })

@@ -8,11 +8,14 @@
 //!
 //! A child must not wait for a restart that follows its own stop, because the two would deadlock.
 //! The children that stop before a restart therefore join a *restart group* with the exited ones.
-//! The runtime ends the waits of a member for another member that has exited.
+//! The runtime ends the waits of a member for another member that has exited. A child
+//! whose start delays the restart of its own group joins too.
 //!
 //! This information is expressed as a restart type. Until a stop is commanded, it is the type in
 //! the specification. With a stop command, *permanent* means that another incarnation follows, and
 //! *temporary* means that none follows automatically.
+
+use std::time::Duration;
 
 use super::draining::DrainCommand;
 use super::supervisor::Activity;
@@ -155,6 +158,65 @@ impl<H, R: Reason> Machine<H, R> {
             self.join_restart_group(exited);
             self.join_restart_group(stopping);
         }
+    }
+
+    /// Records that a child has exited unasked, and may restart its group.
+    pub(super) fn note_group_origin(&mut self, exited: ChildKey) {
+        if self.takes_siblings(exited) {
+            self.group_origins.push(exited);
+            self.join_restart_group(exited);
+        }
+    }
+
+    /// Puts a starting child into the restart group, if a restart of that child's group waits only
+    /// for its start. The dependencies through which it may wait join too.
+    ///
+    /// A membership lasts until the next start, so only the children that the restart stops may join.
+    pub(super) fn join_start_in_progress(&mut self, now: Duration) {
+        while self
+            .group_origins
+            .last()
+            .is_some_and(|key| !self.awaits_own_restart(*key))
+        {
+            self.group_origins.pop();
+        }
+        let Some(starting) = self.awaited_start() else {
+            return;
+        };
+        let delays = |origin: &ChildKey| {
+            self.is_group_restart_due(*origin, now) && self.is_in_group_of(*origin, starting)
+        };
+        let Some(origin) = self.group_origins.iter().copied().find(delays) else {
+            return;
+        };
+
+        // The order is fixed, so that a simulation replays exactly.
+        let mut members = Vec::from_iter(self.dependencies_of(starting));
+        members.retain(|key| self.is_in_group_of(origin, *key));
+        members.sort_unstable();
+        for key in members.into_iter().chain([starting]) {
+            self.join_restart_group(key);
+        }
+    }
+
+    /// Returns whether the child has exited, and the supervisor has yet to restart it.
+    fn awaits_own_restart(&self, key: ChildKey) -> bool {
+        let status = self.children.get(key).map(|child| child.status());
+        matches!(status, Some(Status::Ended | Status::Restarting)) && !self.has_final_exit(key)
+    }
+
+    /// Returns whether an idle supervisor would now proceed with the restart of this child's group.
+    fn is_group_restart_due(&self, origin: ChildKey, now: Duration) -> bool {
+        let pause = self
+            .children
+            .get(origin)
+            .and_then(|child| child.pause.as_ref());
+        let is_paused = pause.is_some_and(|pause| now < pause.timer.at);
+        self.awaits_own_restart(origin) && self.takes_siblings(origin) && !is_paused
+    }
+
+    fn is_in_group_of(&self, origin: ChildKey, key: ChildKey) -> bool {
+        self.flags.strategy == Strategy::OneForAll || self.children.is_before(origin, key)
     }
 
     pub(super) fn join_restart_group(&mut self, child: ChildKey) {

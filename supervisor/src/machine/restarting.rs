@@ -64,6 +64,15 @@ impl<H, R: Reason> Machine<H, R> {
         self.settle(key, Settles::ByOwnEnd, now);
     }
 
+    /// Returns whether the child has an unhandled exit that no restart will follow.
+    pub(super) fn has_final_exit(&self, key: ChildKey) -> bool {
+        self.children.get(key).is_some_and(|child| {
+            let restart = child.spec.restart.in_force(self.winds_down);
+            let exit = child.ended_with.as_ref();
+            exit.is_some_and(|reason| restart.decide(reason.class()) != RestartDecision::Restart)
+        })
+    }
+
     /// Counts a restart, and then restarts the child immediately or after its backoff, or gives up.
     pub(super) fn restart_or_give_up(&mut self, key: ChildKey, now: Duration) {
         // `admits` also counts this restart. A child that stands alone skips the call, so it does

@@ -152,6 +152,7 @@ impl<H, R: Reason> Machine<H, R> {
             Status::Starting if !is_shutting_down => {}
             // The child has been asked to stop, or is about to be, so this event is its exit.
             Status::Starting | Status::Stopping => {
+                self.note_exit_in_drain(key);
                 self.forget_out_of_turn(key);
                 return self.handle_stopped_without_reason(key, now);
             }

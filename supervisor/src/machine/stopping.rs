@@ -227,7 +227,11 @@ impl<H, R: Reason> Machine<H, R> {
                 // This is read first, because `leave_in_group` removes a temporary child.
                 let next = self.children.earlier(key);
                 self.leave_in_group(key, exit, |spec| spec.queue_on_group_restart, now);
-                self.stop_group_from(next, origin, then, now);
+                if self.is_intake_of_group(key) {
+                    self.stop_group_intake(origin, then, now);
+                } else {
+                    self.stop_group_from(next, origin, then, now);
+                }
             }
             Activity::TerminateForCall { call, child, .. } if child == key => {
                 self.clear_deadline();

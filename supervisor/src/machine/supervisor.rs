@@ -47,6 +47,8 @@ pub struct Machine<H, R> {
     pub(super) drain: Drain<R>,
     pub(super) together: Together,
     pub(super) holds: Holds,
+    /// The children whose exit may yet restart their group, oldest first. Some may be outdated.
+    pub(super) group_origins: Vec<ChildKey>,
     /// Whether a child has stopped permanently during the shutdown, and released its channels.
     pub(super) has_released_child: bool,
     inbox: VecDeque<Message<H>>,
@@ -219,6 +221,7 @@ impl<H, R: Reason> Machine<H, R> {
             drain: Drain::new(),
             together: Together::default(),
             holds: Holds::default(),
+            group_origins: Vec::new(),
             has_released_child: false,
             inbox: VecDeque::new(),
             commands: VecDeque::new(),
@@ -370,6 +373,14 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Returns the child whose start the activity waits for.
+    pub(super) fn awaited_start(&self) -> Option<ChildKey> {
+        self.busy_with().filter(|key| {
+            let child = self.children.get(*key);
+            child.is_some_and(|child| child.status() == Status::Starting)
+        })
+    }
+
     /// Returns whether a caller is stopping this child in order to start it again.
     pub(crate) fn is_stopping_for_restart(&self, key: ChildKey) -> bool {
         matches!(
@@ -391,6 +402,11 @@ impl<H, R: Reason> Machine<H, R> {
     /// Returns whether the siblings of a failed child are being stopped.
     pub(crate) fn is_stopping_group(&self) -> bool {
         matches!(self.activity, Activity::StopGroup { .. })
+    }
+
+    /// Returns whether the supervisor itself is starting.
+    pub(crate) fn is_starting_all(&self) -> bool {
+        matches!(self.activity, Activity::StartAll { .. })
     }
 
     pub(super) fn is_starting_group(&self) -> bool {
@@ -633,6 +649,7 @@ impl<H, R: Reason> Machine<H, R> {
                 Message::Change => self.activity = Activity::Change,
             }
         }
+        self.join_start_in_progress(now);
     }
 
     /// Handles the exit of a child that was starting, running or stopping.
@@ -663,6 +680,9 @@ impl<H, R: Reason> Machine<H, R> {
             self.cancel_renewal(key);
         }
         self.answer_ahead_of_turn(key);
+        if matches!(status, Status::Starting | Status::Running) {
+            self.note_group_origin(key);
+        }
 
         match status {
             // No retry follows a start that fails out of turn during a shutdown.
@@ -697,9 +717,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Returns whether a hold or a group restart may have asked the child to stop before its turn.
     fn may_stop_early(&self, key: ChildKey) -> bool {
-        let child = self.children.get(key);
-        let brings_work = child.is_some_and(|child| child.spec.brings_work());
-        self.is_held(key) || (brings_work && self.is_stopping_group())
+        self.is_held(key) || self.is_intake_of_group(key)
     }
 
     /// Reserves a turn for a change, after the messages that have arrived before it.

@@ -23,7 +23,7 @@ use super::Tree;
 use crate::driver::SupervisorCell;
 use crate::error::CallError;
 use crate::events::report::ShutdownReport;
-use crate::machine::Hold;
+use crate::machine::{ChildKey, Hold};
 use crate::spawn::Serving;
 
 /// The runbook names this target, so it does not follow the path of the module.
@@ -85,8 +85,12 @@ struct Known {
 impl Known {
     fn find(tree: &Tree, path: &str) -> Option<Self> {
         let (supervisor, key) = tree.cell.locate(tree.below(path))?;
+        Some(Known::of(supervisor, key))
+    }
+
+    fn of(supervisor: Arc<SupervisorCell>, key: ChildKey) -> Self {
         let server = supervisor.core.locked().serving(key);
-        Some(Known { supervisor, server })
+        Known { supervisor, server }
     }
 
     /// Drains the connections that the child has left behind.
@@ -133,7 +137,8 @@ impl ShutdownPlan {
     ///
     /// By the end of the phase the stop has been requested, even if the child has not exited; the
     /// shutdown of the tree waits for it. A child that is not running counts as stopped. An unknown
-    /// child is [reported](PhaseReport::not_found).
+    /// child is [reported](PhaseReport::not_found). The step waits for the child's exit even if its
+    /// supervisor is already shutting down.
     ///
     /// Siblings in one phase are all asked at once, but their supervisor starts the shutdown
     /// timeout of each only when the previous one has exited. While the plan runs, a restart of the
@@ -282,7 +287,7 @@ async fn stop_child(tree: &Tree, path: &str, hold: &Hold, known: Option<&Known>)
             if tree.cell.is_root() {
                 cell.core.locked().release_listeners(key);
             }
-            Tree { cell }.terminate_child(key).await
+            terminate_and_wait(cell, key).await
         }
 
         (None, _) if known.is_some() || tree.cell.has_ended() => {
@@ -300,14 +305,35 @@ async fn stop_child(tree: &Tree, path: &str, hold: &Hold, known: Option<&Known>)
         },
     };
     match stopped {
-        // A supervisor that is shutting down stops its children anyway. The hold outlasts its
-        // restart.
+        // A supervisor that is shutting down has no such child any more.
         Ok(()) | Err(CallError::ShuttingDown) => Outcome::Done,
         Err(error) => {
             tracing::warn!(target: LOG_TARGET, path, %error, "a child that the shutdown plan names was not stopped");
             Outcome::NotFound
         }
     }
+}
+
+/// Stops a held child, and waits for its exit and its connections.
+async fn terminate_and_wait(cell: Arc<SupervisorCell>, key: ChildKey) -> Result<(), CallError> {
+    let child = Known::of(cell.clone(), key);
+    let supervisor_ended = cell.ended();
+    let stopped = Tree { cell }.terminate_child(key).await;
+    if !matches!(stopped, Err(CallError::ShuttingDown)) {
+        return stopped;
+    }
+
+    // A supervisor that is shutting down rejects the call, but stops the child anyway. The hold
+    // outlasts its restart. The next phase must still wait, because it may stop what the child uses.
+    let exited = child.supervisor.core.locked().exit_of(key);
+    exited.await;
+    tokio::select! {
+        biased;
+        () = child.drain() => {}
+        // The supervisor may have abandoned a hung connection.
+        _ = supervisor_ended => {}
+    }
+    Ok(())
 }
 
 impl fmt::Debug for ShutdownPlan {

@@ -281,7 +281,10 @@ fn judge_child(
     let group_cancelled = group_restarted && family.any(|(_, round)| round.may_be_terminated);
     let has_ended = match &round.last_report {
         Some(Report::Exited { reason, .. }) => is_final(node, reason),
-        Some(Report::StartFailed { reason, .. }) => is_permanent(reason) || round.may_be_started,
+        // Recycling starts a temporary child again, but a failure of that start is final.
+        Some(Report::StartFailed { reason, .. }) => {
+            is_permanent(reason) || round.may_be_started || node.restart == Restart::Temporary
+        }
         Some(Report::Ignored { .. }) => true,
         _ => false,
     };

@@ -9,6 +9,7 @@ mod children;
 mod inputs;
 mod judge;
 mod operations;
+mod pipeline;
 mod plan;
 mod world;
 
@@ -119,8 +120,10 @@ async fn live(random: &mut Random) -> Result<(), Fault> {
         // The store may be recycled while a task of its own still needs it.
         let store = world.tree.actor(STORE).unwrap();
         let _ = store.try_tell(children::Job::CallBack);
+        world.pipeline.feed_and_fail(&world.tree);
         finish(operate(random, &world)).await?;
         settle(&world, &mut events).await?;
+        world.pipeline.judge("a restart")?;
         let replies = children::work(&store).await;
         require(replies, "a running actor replies", STORE)?;
         let has_ended = scaler.as_ref().is_some_and(JoinHandle::is_finished);
@@ -276,6 +279,7 @@ async fn end(random: &mut Random, world: &Arc<World>) -> Result<Option<ShutdownR
 
     trace("the end");
     world.requests.note(&tree.actor(STORE).unwrap());
+    world.pipeline.feed(tree);
     let way = random.below(8);
     let report = match way {
         0 => {
@@ -355,6 +359,7 @@ fn judge_end(world: &World, report: Option<ShutdownReport>) -> Result<(), Fault>
         )?;
     }
     if report.is_some_and(|report| report.is_clean()) {
+        world.pipeline.judge("the shutdown")?;
         let accepted = world.requests.accepted.load(SeqCst);
         let completed = world.requests.completed.load(SeqCst);
         let stored = world.probes.of(STORE).notes_handled.load(SeqCst);

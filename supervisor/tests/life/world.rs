@@ -17,6 +17,7 @@ use treewarden_supervisor::{
 
 use super::children::{Job, Probes, work, worker};
 use super::judge::Facts;
+use super::pipeline::Pipeline;
 use super::plan::{Kind, Node, Plan};
 use super::{SECOND, pick};
 use crate::common::jobs::Jobs;
@@ -74,6 +75,7 @@ pub(super) struct World {
     pub(super) partitions: Partitions<Job>,
     pub(super) requests: Arc<Requests>,
     pub(super) jobs: Jobs,
+    pub(super) pipeline: Pipeline,
     /// Makes the handwritten accept loop take one request.
     pub(super) knock: Arc<Notify>,
     pub(super) clients: mpsc::Sender<()>,
@@ -154,6 +156,8 @@ impl World {
             root = root.child(node.child(&probes));
             index(&node, &mut nodes);
         }
+        let pipeline = Pipeline::default();
+        root = root.child(pipeline.supervisor(random));
 
         let system = System::builder("test")
             .seed(random.next_u64())
@@ -172,6 +176,7 @@ impl World {
             pool,
             requests,
             jobs: Jobs::default(),
+            pipeline,
             knock,
             clients,
             nodes: Mutex::new(nodes),

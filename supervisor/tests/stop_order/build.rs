@@ -11,10 +11,12 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure};
 use treewarden_supervisor::machine::Strategy;
-use treewarden_supervisor::{Backoff, Child, Listener, Shutdown, Supervisor, TaskContext, Tree};
+use treewarden_supervisor::{
+    Backoff, Child, Listener, Recycle, Shutdown, Supervisor, TaskContext, Tree,
+};
 
 use super::UPTIME;
-use super::plan::{Kind, Node, Plan, Restarting, Worker};
+use super::plan::{DeclaredIntake, Kind, Node, Plan, Restarting, Worker};
 
 /// All other times are whole seconds, so they hardly ever coincide with a connection.
 pub(super) const ACCEPT_INTERVAL: Duration = Duration::from_millis(701);
@@ -127,6 +129,16 @@ impl Captured {
         self.run(start_and_run).await
     }
 
+    /// Exits at once for its recycling. Its successor is starting until it is stopped.
+    async fn recycle(self, cx: TaskContext) -> Result<(), Failure> {
+        if cx.incarnation() == 1 {
+            cx.ready();
+            cx.cancelled().await;
+            return Ok(());
+        }
+        self.run(cx.cancelled()).await
+    }
+
     async fn accept(self, tree: Arc<OnceLock<Tree>>) {
         loop {
             sleep(ACCEPT_INTERVAL).await;
@@ -183,10 +195,19 @@ fn build_worker(
     let worker = captured.worker.clone();
     let name = worker.name.clone();
     let shutdown = worker.shutdown;
-    let listed = |child: Child| Built::Listed(Box::new(child.shutdown(shutdown)));
+    let listed = |mut child: Child| {
+        if worker.declared_intake.is_some() {
+            child = child.intake();
+        }
+        Built::Listed(Box::new(child.shutdown(shutdown)))
+    };
 
     match worker.kind {
         Kind::Actor => listed(Child::actor(name, move |_| ready(Ok(captured.recorder())))),
+        Kind::Task if worker.declared_intake == Some(DeclaredIntake::IsRecycled) => {
+            let task = Child::task(name, move |cx| captured.clone().recycle(cx));
+            listed(task.recycle(Recycle::new().age(UPTIME / 2)))
+        }
         Kind::Task if worker.restart.is_some() => {
             let task = Child::task(name, move |cx| captured.clone().restart(cx));
             listed(task.start_timeout(START_TIMEOUT))

@@ -15,7 +15,7 @@ use treewarden_supervisor::{Child, Restart, Shutdown, ShutdownReport, Supervisor
 use treewarden_test_support::seeds::for_seeds;
 
 use self::build::{ACCEPT_INTERVAL, Life, Lives, START_TIMEOUT, build, endless_backoff};
-use self::plan::{Kind, Node, Plan, Restarting, Way, Worker};
+use self::plan::{DeclaredIntake, Kind, Node, Plan, Restarting, Way, Worker};
 use crate::common::jobs::Jobs;
 use crate::common::{Log, Order, actor, puppet, system};
 
@@ -53,6 +53,7 @@ fn check(way: Way) {
         plan.add_restarts(random, matches!(way, Way::Shutdown | Way::StopByParent));
         let has_jobs = matches!(way, Way::Shutdown | Way::StopByParent) && random.one_in(4);
         let jobs = has_jobs.then(Jobs::default);
+        plan.add_intake(random);
 
         let mut runtime = tokio::runtime::Builder::new_current_thread();
         let runtime = runtime.enable_time().start_paused(true).build().unwrap();
@@ -163,6 +164,17 @@ impl Judge {
             drained = drained.max(self.connections(intake, began));
         }
 
+        // A start may continue while the work drains, but not until any other child stops.
+        let work_drained = drained;
+        for worker in plan.workers() {
+            let asked = match worker.declared_intake {
+                Some(DeclaredIntake::Runs) => began,
+                Some(DeclaredIntake::IsRecycled) => work_drained,
+                None => continue,
+            };
+            drained = drained.max(self.worker(plan, worker, asked));
+        }
+
         let mut ended = drained;
         for node in plan.children.iter().rev() {
             let turn = if plan.strategy == Strategy::Dynamic {
@@ -173,6 +185,7 @@ impl Judge {
             ended = ended.max(match node {
                 Node::Subtree(subtree) => self.supervisor(subtree, turn),
                 Node::Worker(worker) if worker.kind.is_intake() => turn,
+                Node::Worker(worker) if worker.declared_intake.is_some() => turn,
                 Node::Worker(worker) if worker.restart == Some(Restarting::Hangs) => {
                     self.hung_starts(worker, turn)
                 }

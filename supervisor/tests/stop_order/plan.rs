@@ -55,6 +55,15 @@ pub(super) struct Worker {
     pub(super) is_listed: bool,
     pub(super) is_in_backoff: bool,
     pub(super) restart: Option<Restarting>,
+    pub(super) declared_intake: Option<DeclaredIntake>,
+}
+
+/// The state of an actor or a task that is declared as intake, when the tree is stopped.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum DeclaredIntake {
+    Runs,
+    /// It has been recycled, and its successor is still starting.
+    IsRecycled,
 }
 
 /// A restart of a task that is in progress when the tree is stopped.
@@ -151,6 +160,30 @@ impl Plan {
         }
     }
 
+    /// Declares at most one actor or task of each supervisor as intake.
+    pub(super) fn add_intake(&mut self, random: &mut Random) {
+        let mut is_free = true;
+        for node in &mut self.children {
+            match node {
+                Node::Subtree(subtree) => subtree.add_intake(random),
+                Node::Worker(worker)
+                    if is_free
+                        && matches!(worker.kind, Kind::Actor | Kind::Task)
+                        && !worker.is_in_backoff
+                        && worker.restart.is_none() =>
+                {
+                    use DeclaredIntake::{IsRecycled, Runs};
+                    worker.declared_intake = pick(random, &[None, Some(Runs), Some(IsRecycled)]);
+                    if worker.declared_intake == Some(IsRecycled) {
+                        worker.kind = Kind::Task;
+                    }
+                    is_free = worker.declared_intake.is_none();
+                }
+                Node::Worker(_) => {}
+            }
+        }
+    }
+
     pub(super) fn workers(&self) -> impl Iterator<Item = &Worker> {
         self.children.iter().filter_map(|node| match node {
             Node::Worker(worker) => Some(worker),
@@ -182,6 +215,7 @@ impl Worker {
                 && matches!(kind, Task | TokenLoop | EndlessLoop)
                 && random.one_in(3),
             restart: None,
+            declared_intake: None,
         }
     }
 }

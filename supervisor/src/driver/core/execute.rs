@@ -28,6 +28,8 @@ impl Core {
     pub(super) fn execute(&mut self, cell: &SupervisorCell) {
         self.execute_commands(cell);
         self.make_changes(cell);
+        self.exit_waiters
+            .retain(|(key, _)| self.machine.is_live(*key));
     }
 
     /// Executes a slice of the machine's commands without applying pending changes. If the slice is
@@ -171,12 +173,18 @@ impl Core {
         let (restart, shutdown) = spec
             .map(|spec| (spec.restart, spec.shutdown))
             .unwrap_or_default();
+
+        // An ancestor waits for the start of this supervisor, but not for a restart within it.
+        let outer_group = self.outer_group.filter(|_| self.machine.is_starting_all());
         self.with(child, |entry| {
             entry.is_overdue = false;
             entry.backlog = Backlog::None;
             let ordered = catch_unwind(AssertUnwindSafe(|| {
                 entry.kind.configure(restart, shutdown);
                 entry.kind.start(generation);
+                if let Some(group) = outer_group {
+                    entry.kind.join_restart_group(group);
+                }
             }));
             let reason = match ordered {
                 // The address may have been dropped with its dispatcher's runtime. If the host has

@@ -27,7 +27,7 @@ use std::task::Waker;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::host::Life;
+use treewarden_runtime::host::{Life, RestartGroup};
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Panic, Totals};
 
@@ -128,6 +128,10 @@ pub(crate) struct Core {
     pub(crate) outcomes: Totals,
     /// Pending calls in arrival order, which is usually also the order of their replies.
     calls: VecDeque<(CallId, Reply)>,
+    /// The steps of shutdown plans that wait for a child's exit. Dropping a sender ends the wait.
+    exit_waiters: Vec<(ChildKey, oneshot::Sender<()>)>,
+    /// The restart group of an ancestor that this incarnation has joined, with all its children.
+    outer_group: Option<RestartGroup>,
     /// The IDs that calls have asked for since the machine was last idle. It has not admitted those
     /// children yet, but a spawned child must not take their IDs.
     requested_ids: HashSet<Arc<str>>,
@@ -170,6 +174,8 @@ impl Core {
             removed_totals: RemovedTotals::default(),
             outcomes: Totals::default(),
             calls: VecDeque::new(),
+            exit_waiters: Vec::new(),
+            outer_group: None,
             requested_ids: HashSet::new(),
             changes: VecDeque::new(),
             calls_made: 0,
@@ -205,6 +211,7 @@ impl Core {
         }
         cell.inbox.clear();
         self.calls.clear();
+        self.exit_waiters.clear();
         self.requested_ids.clear();
         self.changes.clear();
     }
@@ -300,6 +307,7 @@ impl Core {
 
         self.crash = None;
         self.is_broken = false;
+        self.outer_group = None;
         // Messages that arrived after the previous incarnation exited are not meant for this one.
         cell.inbox.clear();
 
@@ -314,6 +322,21 @@ impl Core {
         cell.inbox.send(Message::Begin);
         cell.inbox.set_open(true);
         true
+    }
+
+    /// Makes the children that the start of this incarnation has yet to reach members of an
+    /// ancestor's group.
+    pub(crate) fn join_outer_group(&mut self, group: RestartGroup) {
+        self.outer_group = Some(group.or_outer(self.outer_group));
+    }
+
+    /// Returns a future that resolves when the child has no incarnation, or the supervisor has exited.
+    pub(crate) fn exit_of(&mut self, key: ChildKey) -> impl Future<Output = ()> + use<> {
+        let (waiter, exited) = oneshot::channel();
+        if self.is_running && self.machine.is_live(key) {
+            self.exit_waiters.push((key, waiter));
+        }
+        async move { drop(exited.await) }
     }
 
     /// Permanently closes all addresses in the subtree.
