@@ -775,7 +775,7 @@ async fn pull_functions_of_many_workers_may_panic_for_one_item() {
     }
 
     let system = system();
-    let queue = WorkQueue::builder(1).redeliver(3000).build();
+    let queue = WorkQueue::new(1);
     let spawn = |_| system.spawn(Fussy(queue.clone()));
     let workers: Vec<_> = (0..3000).map(spawn).collect();
     sleep(SECOND).await;
@@ -871,6 +871,80 @@ async fn task_that_drops_an_unread_item_returns_it_only_ten_times() {
     assert_eq!((queue.counts().crashed, queue.counts().lost), (2, 1));
 }
 
+#[tokio::test(start_paused = true)]
+async fn tasks_that_take_turns_do_not_return_an_unread_item_forever() {
+    let queue = WorkQueue::new(1);
+    queue.push(7).await.unwrap();
+    queue.close();
+
+    let neglect = |queue: WorkQueue<u64>| async move {
+        while let Some(work) = queue.next().await {
+            drop(work);
+            sleep(2 * SECOND).await;
+        }
+    };
+    tokio::spawn(neglect(queue.clone()));
+    sleep(SECOND).await;
+    tokio::spawn(neglect(queue.clone()));
+    sleep(30 * SECOND).await;
+    assert_eq!(queue.counts().lost, 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn tasks_that_end_return_an_unread_item_without_limit() {
+    let queue = WorkQueue::new(1);
+    queue.push(7).await.unwrap();
+    for _ in 0..30 {
+        let queue = queue.clone();
+        let worker = tokio::spawn(async move { drop(queue.next().await) });
+        soon(worker).await.unwrap();
+    }
+    assert_eq!((queue.counts().waiting, queue.counts().crashed), (1, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn restarted_actor_returns_an_unread_item_without_limit() {
+    /// Fails with the item. It pulls first, or takes the item as a task does.
+    struct Unconnected(WorkQueue<u64>, bool);
+
+    impl Actor for Unconnected {
+        type Msg = Work<u64>;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            let Self(queue, pulls) = self;
+            if *pulls {
+                queue.pull(cx, |work| work);
+            } else {
+                cx.myself().tell(queue.next().await.unwrap()).await?;
+            }
+            Ok(())
+        }
+
+        async fn handle(&mut self, _: Work<u64>, cx: &mut Context<Self>) -> Result<(), Failure> {
+            self.0.pull(cx, |work| work);
+            Err(Failure::msg("no connection"))
+        }
+    }
+
+    for pulls in [true, false] {
+        let queue = WorkQueue::new(1);
+        queue.push(7).await.unwrap();
+        let of_worker = queue.clone();
+        let make = move |_| std::future::ready(Ok(Some(Unconnected(of_worker.clone(), pulls))));
+        let (observer, mut lives) = events();
+        let (_worker, host) = system()
+            .host::<Unconnected, _, _>(HostSpec::new("/worker"), make, observer)
+            .unwrap();
+
+        for _ in 0..30 {
+            host.start();
+            while !matches!(soon(lives.recv()).await, Some(Life::Exited { .. })) {}
+            assert_eq!((queue.counts().waiting, queue.counts().crashed), (1, 0));
+        }
+    }
+}
+
 /// What a worker does with an item, instead of accessing it.
 #[derive(Clone, Copy, Debug)]
 enum Neglect {
@@ -951,9 +1025,7 @@ async fn neglect_item(neglect: Neglect, pulls_max: usize) -> (usize, WorkCounts)
 
 #[tokio::test(start_paused = true)]
 async fn actor_that_drops_an_unread_item_returns_it_only_ten_times() {
-    use Neglect::{DropInHandler, DropInPull, Fail, KeepAndStop};
-
-    for neglect in [DropInPull, DropInHandler, Fail, KeepAndStop] {
+    for neglect in [Neglect::DropInPull, Neglect::DropInHandler] {
         let (_, counts) = neglect_item(neglect, 10).await;
         assert_eq!((counts.waiting, counts.crashed), (1, 0), "{neglect:?}");
 
@@ -964,9 +1036,14 @@ async fn actor_that_drops_an_unread_item_returns_it_only_ten_times() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn item_that_reaches_no_handler_returns_without_limit() {
-    let (pulls, counts) = neglect_item(Neglect::StopBeforeHandler, 30).await;
-    assert_eq!((pulls, counts.waiting, counts.crashed), (30, 1, 0));
+async fn actors_that_end_return_an_unread_item_without_limit() {
+    use Neglect::{Fail, KeepAndStop, StopBeforeHandler};
+
+    for neglect in [Fail, KeepAndStop, StopBeforeHandler] {
+        let (pulls, counts) = neglect_item(neglect, 30).await;
+        let outcome = (pulls, counts.waiting, counts.crashed);
+        assert_eq!(outcome, (30, 1, 0), "{neglect:?}");
+    }
 }
 
 /// Returns a queue with one item, whose handler blocks its thread and has been abandoned. The

@@ -15,13 +15,10 @@ use std::{
 
 use treewarden_base::sync::MutexExt;
 
-use super::{Inner, Item, pull::WorkerId};
-
-/// How often workers may drop an item without accessing it, before such a drop counts as a crash.
-///
-/// The first drops are free, because the item is intact: a worker may have stashed it before a
-/// stop, or failed in its preparations. The limit ends the retries if that happens every time.
-const UNREAD_DROPS_MAX: u8 = 10;
+use super::{
+    Inner, Item,
+    unread::{UNREAD_DROPS_MAX, Worker},
+};
 
 /// The state that a [`Work`] shares with its worker's pull while it is in the mailbox.
 pub(super) struct Handover<T> {
@@ -61,11 +58,12 @@ impl<T> Handover<T> {
 /// Call [`done`](Self::done) when the work is finished. If you access the item and drop it before,
 /// the worker counts as crashed.
 ///
-/// If you drop the item without accessing it, it returns to the head of the queue, and nothing is
-/// counted. An item returns in this way at most 10 times, and each further drop counts as a crash.
-/// To discard an item, call `done`.
+/// If the worker ends before the item was accessed, the item returns to the head of the queue, and
+/// nothing is counted, however often that happens.
 ///
-/// If the worker ends while the item is still in its mailbox, the item always returns uncounted.
+/// A worker that keeps running can return an item in the same way, by dropping it without an access.
+/// If one incarnation or task has done that 10 times with the same item, each of its further drops
+/// counts as a crash. To discard an item, call `done`.
 #[must_use = "dropping it counts as a crash: call `done` when the work is finished"]
 pub struct Work<T: Send + 'static> {
     handover: Arc<Handover<T>>,
@@ -73,11 +71,11 @@ pub struct Work<T: Send + 'static> {
     opened: OnceLock<Item<T>>,
     attempt: u32,
     queue: Arc<Inner<T>>,
-    worker: Option<WorkerId>,
+    worker: Option<Worker>,
 }
 
 impl<T: Send + 'static> Work<T> {
-    pub(super) fn new(item: Item<T>, queue: Arc<Inner<T>>, worker: Option<WorkerId>) -> Self {
+    pub(super) fn new(item: Item<T>, queue: Arc<Inner<T>>, worker: Option<Worker>) -> Self {
         Self {
             attempt: item.attempt,
             handover: Arc::new(Handover {
@@ -169,11 +167,11 @@ impl<T: Send + 'static> Drop for Work<T> {
 
         let is_crash = if self.handover.is_in_transit.load(Ordering::Relaxed) {
             false
-        } else if !is_accessed && item.unread_drops < UNREAD_DROPS_MAX {
-            item.unread_drops += 1;
-            false
-        } else {
+        } else if is_accessed {
             true
+        } else {
+            self.worker
+                .is_some_and(|worker| item.unread_drops.record(worker) > UNREAD_DROPS_MAX)
         };
 
         match self.queue.reclaim(&self.handover) {

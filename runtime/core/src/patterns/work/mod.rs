@@ -6,6 +6,7 @@
 //! | `mod` | [`WorkQueue`]: the queued items and the waiting workers |
 //! | `held` | [`Work`]: an item that a worker holds, and its outcome |
 //! | `pull` | how an actor requests an item, which arrives as a message |
+//! | `unread` | the limit for a worker that keeps dropping an item without accessing it |
 //!
 //! No user code runs while the state is locked. Each item is in exactly one state (queued, held by
 //! a worker, done or lost), and each state is counted. An item that a worker returns needs no
@@ -14,6 +15,7 @@
 
 mod held;
 mod pull;
+mod unread;
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -33,6 +35,7 @@ use treewarden_base::sync::MutexExt;
 pub use self::held::Work;
 use self::held::{Custody, Handover};
 use self::pull::{Pull, Received, WorkerId};
+use self::unread::{UnreadDrops, Worker};
 use crate::{
     actor::deadlock::{Registration, Target, Wait},
     base::insertion_map::InsertionMap,
@@ -173,12 +176,12 @@ struct Item<T> {
     value: T,
     /// The attempt number, starting at 1.
     attempt: u32,
-    /// How often the item has returned uncounted, because a worker dropped it without an access.
-    unread_drops: u8,
+    /// How often each worker has dropped the item without an access.
+    unread_drops: UnreadDrops,
     /// Whether the item uses capacity, which it does until it is first given out.
     has_room: bool,
     /// The worker that last crashed with the item. Other workers are preferred for it.
-    crashed_with: Option<WorkerId>,
+    crashed_with: Option<Worker>,
 }
 
 /// Builds a [`WorkQueue`] with a custom configuration.
@@ -380,7 +383,7 @@ impl<T: Send + 'static> WorkQueue<T> {
                 let mut state = inner.state.locked();
                 state.has_task_workers = true;
                 if let Some(item) = inner.take(&mut state) {
-                    return Some(Work::new(item, inner.clone(), None));
+                    return Some(Work::new(item, inner.clone(), Worker::current_task()));
                 }
                 if state.is_over() {
                     return None;
@@ -436,7 +439,7 @@ impl<T: Send + 'static> Inner<T> {
         state.items.push_back(Item {
             value,
             attempt: 1,
-            unread_drops: 0,
+            unread_drops: UnreadDrops::default(),
             has_room,
             crashed_with: None,
         });
@@ -537,7 +540,7 @@ impl<T: Send + 'static> Inner<T> {
             passed_over = 0;
 
             // A worker that takes no more messages has not begun the item.
-            let work = Work::new(item, self.clone(), Some(worker));
+            let work = Work::new(item, self.clone(), Some(Worker::Actor(worker)));
             if let Err(mut work) = pull.deliver(work) {
                 let item = work.take_item();
                 self.release(|state| state.items.push_front(item));
@@ -594,7 +597,7 @@ impl<T: Send + 'static> Inner<T> {
     }
 
     /// Records that a worker has dropped an item that it had begun, or that is dropped too often.
-    fn crashed(self: &Arc<Self>, mut item: Item<T>, worker: Option<WorkerId>, custody: Custody) {
+    fn crashed(self: &Arc<Self>, mut item: Item<T>, worker: Option<Worker>, custody: Custody) {
         let new_crashes = u64::from(custody != Custody::Abandoned);
         if item.attempt < self.attempts {
             item.attempt += 1;
@@ -645,11 +648,10 @@ impl<T: Send + 'static> Inner<T> {
 }
 
 /// Selects the longest-waiting worker, but avoids `crashed_with` if another worker is waiting.
-fn choose<P>(
-    pulls: &InsertionMap<WorkerId, P>,
-    crashed_with: Option<WorkerId>,
-) -> Option<WorkerId> {
-    let another = pulls.keys().find(|worker| Some(*worker) != crashed_with);
+fn choose<P>(pulls: &InsertionMap<WorkerId, P>, crashed_with: Option<Worker>) -> Option<WorkerId> {
+    let another = pulls
+        .keys()
+        .find(|worker| Some(Worker::Actor(*worker)) != crashed_with);
     another.or_else(|| pulls.keys().next())
 }
 

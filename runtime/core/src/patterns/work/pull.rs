@@ -18,6 +18,7 @@ use crate::{
         context::Context,
         deadlock::Target,
     },
+    base::id::ActorId,
     failure::exit::ExitReason,
     message::{
         envelope::{Envelope, MessageContext, Reservation, ReservationGuard},
@@ -25,8 +26,14 @@ use crate::{
     },
 };
 
-/// An incarnation of an actor: its address, and its number.
-pub(super) type WorkerId = (usize, u64);
+/// An incarnation of an actor. A later actor may get the same address, and an actor of another
+/// system the same ID, so it takes both.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct WorkerId {
+    address: usize,
+    actor: ActorId,
+    incarnation: u64,
+}
 
 /// A worker's pending request for an item.
 pub(super) trait Pull<T: Send + 'static>: Send + Sync {
@@ -72,7 +79,11 @@ impl<T: Send + 'static> WorkQueue<T> {
         cx: &Context<A>,
         message: impl FnOnce(Work<T>) -> A::Msg + Send + 'static,
     ) {
-        let worker = (cx.cell.address(), cx.incarnation());
+        let worker = WorkerId {
+            address: cx.cell.address(),
+            actor: cx.cell.core.id,
+            incarnation: cx.incarnation(),
+        };
         // A handler that the watchdog has abandoned must have no effect, because another run loop
         // has taken over its address.
         if scope::is_given_up() {
@@ -177,7 +188,7 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
         let message = match crate::failure::panics::contain(|| make(work)) {
             Ok(message) => message,
             Err(panic) => {
-                owner.fail_by_panic(self.worker.1, "the function of a pull", &panic);
+                owner.fail_by_panic(self.worker.incarnation, "the function of a pull", &panic);
                 return Ok(());
             }
         };
@@ -205,7 +216,7 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
 
 impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
     fn incarnation(&self) -> u64 {
-        self.worker.1
+        self.worker.incarnation
     }
 
     // The run loop calls this just before it passes the message to a handler.
