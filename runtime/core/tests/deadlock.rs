@@ -7,7 +7,10 @@ use std::{
 };
 
 use futures_util::{TryStreamExt, stream::FuturesUnordered};
-use tokio::time::{Instant, timeout};
+use tokio::{
+    sync::oneshot,
+    time::{Instant, advance, timeout},
+};
 use tracing::Level;
 use treewarden_runtime::{
     Actor, ActorRef, AskError, Context, Failure, Mailbox, Reply, SpawnOptions, System, TellError,
@@ -36,6 +39,8 @@ enum Msg {
     AskMyself(usize),
     /// Starts a task that sends its own actor this many messages, and stops.
     StopBeforeTask(usize),
+    /// Starts blocking work, and fails when the receiver completes.
+    Block(Box<dyn FnOnce() + Send + Sync>, oneshot::Receiver<()>),
     Produce(WorkQueue<ActorRef<Msg>>, usize),
     Pull(WorkQueue<ActorRef<Msg>>),
     Work(WorkQueue<ActorRef<Msg>>, Work<ActorRef<Msg>>),
@@ -119,6 +124,11 @@ impl Actor for Talker {
                 cx.spawn(async move { drop(myself.tell_all(messages).await) })
                     .await;
                 cx.stop();
+            }
+            Msg::Block(work, failure) => {
+                cx.pipe_blocking(work, |()| Msg::Note).await;
+                let _ = failure.await;
+                return Err(Failure::msg("on purpose"));
             }
             Msg::Produce(queue, count) => {
                 for _ in 0..count {
@@ -328,6 +338,37 @@ async fn actor_stops_although_its_task_fills_its_mailbox() {
     let talker = Scene::new().talker("a");
     talker.tell(Msg::StopBeforeTask(100)).await.unwrap();
     timeout(3 * SECOND, talker.closed()).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn failed_actor_exits_although_blocking_work_fills_its_mailbox() {
+    for is_killed in [false, true] {
+        let talker = Scene::new().talker("a");
+        let myself = talker.clone();
+        let (begin, begun) = oneshot::channel();
+        let (report, told) = oneshot::channel();
+        let flood = move || {
+            begin.send(()).unwrap();
+            let tell = |_| myself.blocking_tell(Msg::Note, 20 * SECOND);
+            report.send((0..100).try_for_each(tell)).unwrap();
+        };
+        let (fail, failure) = oneshot::channel();
+        let block = Msg::Block(Box::new(flood), failure);
+        talker.tell(block).await.unwrap();
+
+        begun.await.unwrap();
+        if is_killed {
+            talker.kill();
+        }
+        drop(fail);
+
+        // Paused time does not advance automatically while blocking work runs.
+        while !talker.is_gone() {
+            advance(SECOND / 10).await;
+        }
+        let told = told.await.unwrap();
+        assert!(told.is_ok(), "{told:?}, killed: {is_killed}");
+    }
 }
 
 #[tokio::test(start_paused = true)]

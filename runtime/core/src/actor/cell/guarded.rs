@@ -5,8 +5,8 @@
 //! its destructor is then also caught, and the replies that it drops are settled.
 
 use std::{
-    future::Future,
-    pin::Pin,
+    future::{Future, poll_fn},
+    pin::{Pin, pin},
     task::{Context, Poll, ready},
 };
 
@@ -154,6 +154,21 @@ fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<End
         settle(core, error);
     }
     Poll::Ready(ended)
+}
+
+/// Awaits a wait of the run loop that no kill can end. The deadlock detector sees it as it would
+/// inside a guard. `wait` must not run the user's code.
+pub(super) async fn probed<M>(cell: &Cell<M>, wait: impl Future<Output = ()>) {
+    let mut wait = pin!(wait);
+    poll_fn(|cx| {
+        cell.queue.signal().register(cx.waker());
+        let _scope = scope::enter(cell.address());
+        prepare_waits(&cell.core);
+        let polled = wait.as_mut().poll(cx);
+        scope::run_deferred(&cell.core);
+        polled
+    })
+    .await;
 }
 
 /// Lets the pending waits of this poll take part in the detection of deadlocks.

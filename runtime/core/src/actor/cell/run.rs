@@ -14,7 +14,7 @@ use std::{
 use super::{
     Cell, Core,
     address::{Address, Phase},
-    guarded::{Ended, Guarded},
+    guarded::{Ended, Guarded, probed},
     handling::Interrupted,
     poll_budget::{POLL_TIME_MAX_US, micros_between, micros_now},
     serve::{Instance, serve},
@@ -99,7 +99,8 @@ where
             // The exit is reported after the tasks have ended, so that incarnations never overlap.
             if let Some(tasks) = cell.core.running_tasks() {
                 // The tasks were cancelled with the incarnation, and end at their next await.
-                Box::pin(tasks.wait_below(1, cell.clone())).await;
+                // Blocking work continues, and may be waiting for capacity in this mailbox.
+                Box::pin(probed(cell, tasks.wait_below(1, cell.clone()))).await;
             }
             // An address without an observer has only one incarnation.
             if !cell.core.report_at_rest(life) {
