@@ -229,6 +229,34 @@ async fn detach_keeps_the_item_that_waits_for_capacity() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn drain_after_a_detach_handles_the_item_that_waits_for_capacity() {
+    let log = Log::default();
+    let (pool, attachment, gate) = attached_and_waiting(Mailbox::bounded(2), &log).await;
+    attachment.detach();
+    attachment.detach();
+    pool.drain();
+    gate.notify_one();
+    crate::common::soon(pool.closed()).await;
+    assert_eq!(taken(&log), "1 2 3");
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_closes_the_mailbox_at_once_for_an_attached_stream() {
+    let log = Log::default();
+    let (pool, attachment, gate) = attached_and_waiting(Mailbox::bounded(2), &log).await;
+    pool.drain();
+    assert!(matches!(
+        pool.try_tell(Msg::End),
+        Err(TellError::Stopped(_))
+    ));
+
+    attachment.detach();
+    gate.notify_one();
+    crate::common::soon(pool.closed()).await;
+    assert_eq!(taken(&log), "1 2");
+}
+
+#[tokio::test(start_paused = true)]
 async fn detach_keeps_the_item_that_has_used_up_the_budget_of_its_task() {
     let log = Log::default();
     let pool = System::new("test").spawn(Pool::new(&log));

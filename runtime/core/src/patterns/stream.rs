@@ -8,17 +8,19 @@ use std::fmt;
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context as TaskContext, Poll};
 
 use futures_core::Stream;
 use futures_sink::Sink;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::coop::consume_budget;
+use treewarden_base::sync::MutexExt;
 
 use crate::actor::Actor;
 use crate::actor::cell::poll_budget::YieldNow;
 use crate::actor::context::Context;
+use crate::actor::intake::Intake;
 use crate::actor::reference::ActorRef;
 use crate::actor::tasks::owned::OwnedTask;
 use crate::actor::tell::{OwnedTell, Tell};
@@ -35,8 +37,9 @@ impl<A: Actor> Context<A> {
     ///
     /// A full mailbox applies backpressure to the stream if its overflow policy lets senders wait.
     /// Under another policy, an item that does not fit becomes a dead letter, as does an item for
-    /// an actor that is stopped or gone. The message for the end needs no capacity, is never shed,
-    /// and comes after the items.
+    /// an actor that is draining, stopped or gone. To lose no item that was already read,
+    /// [detach](Attachment::detach) the stream before a drain. The message for the end needs no
+    /// capacity, is never shed, and comes after the items.
     ///
     /// The stream is dropped when the incarnation ends; what it has put into the mailbox by then is
     /// not handled by the next one. A stream that panics has ended.
@@ -103,10 +106,23 @@ impl<A: Actor> Context<A> {
         let owner = Arc::downgrade(&self.cell);
         let mut stream = Contained::new(Box::pin(stream), owner.clone());
         let mut message = Contained::new(message, owner);
+
+        let myself = self.myself();
+        let hold = Arc::new(Mutex::new(DrainHold {
+            attach_intake: Box::new(move || Intake::attach(&myself)),
+            intake: None,
+        }));
+        let drain_hold = Arc::downgrade(&hold);
+
         let attached = OwnedTask::spawn(&self.cell, |attached| async move {
+            // This is dropped after the flow, whose destructor queues the waiting item.
+            let _hold = hold;
             flow(&to, stream.as_mut(), &mut *message, &attached).await;
         });
-        Attachment { attached }
+        Attachment {
+            attached,
+            drain_hold,
+        }
     }
 }
 
@@ -114,12 +130,25 @@ impl<A: Actor> Context<A> {
 #[derive(Clone)]
 pub struct Attachment {
     attached: Arc<OwnedTask>,
+    drain_hold: Weak<Mutex<DrainHold>>,
+}
+
+/// Keeps a drain from closing the mailbox, from a detach until the stream's task has dropped this.
+struct DrainHold {
+    attach_intake: Box<dyn Fn() -> Intake + Send>,
+    intake: Option<Intake>,
 }
 
 impl Attachment {
     /// Drops the stream, and sends no message for its end. The items that were already read are
-    /// still handled, including one that waits for capacity.
+    /// still handled, including one that waits for capacity. A drain that follows this call keeps
+    /// the mailbox open until that item is in it.
     pub fn detach(&self) {
+        // The abort is only a request, so the task queues its item after this call has returned.
+        if let Some(hold) = self.drain_hold.upgrade() {
+            let hold = &mut *hold.locked();
+            hold.intake.get_or_insert_with(&hold.attach_intake);
+        }
         self.attached.abort();
     }
 

@@ -83,7 +83,7 @@ struct ColderState {
     stash: Option<Box<dyn Any + Send>>,
     tasks: Option<Arc<Tasks>>,
     /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor,
-    /// and for each subscription to a cluster topic.
+    /// for each subscription to a cluster topic, and for each stream that is being detached.
     intakes: Vec<Arc<intake::Signal>>,
     /// When the run loop last parked, and how many messages it had taken by then.
     idle: Option<(Instant, u64)>,
@@ -571,12 +571,14 @@ impl Core {
         intakes.retain(|other| !Arc::ptr_eq(other, signal));
     }
 
-    /// Records the release of one intake, and returns whether all have released the drain.
+    /// Records the release of one intake, and returns whether all have released a held drain.
     pub(crate) fn release_intake(&self, signal: &intake::Signal) -> bool {
         let mut cold = self.make_cold();
         signal.has_released.store(true, Ordering::Relaxed);
+
+        // The hold is read under the lock, because a later drain may have further intakes.
         let mut intakes = cold.colder().intakes.iter();
-        intakes.all(|other| other.has_released.load(Ordering::Relaxed))
+        self.is_drain_held() && intakes.all(|other| other.has_released.load(Ordering::Relaxed))
     }
 
     /// Requests a drain that waits for the intakes, and returns `false` if there are none.
