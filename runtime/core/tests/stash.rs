@@ -16,6 +16,11 @@ enum Msg {
     /// Handled while the door is open, and stashed otherwise.
     Note(u32),
     Ask(u32, Reply<u32>),
+    /// Starts a task, whose result opens the door after a second.
+    OpenLater,
+    Opened,
+    /// Stashes the inner message, even if the door is open.
+    Deferred(Box<Msg>),
     Fail,
     Stop,
     Drain,
@@ -50,6 +55,16 @@ impl Actor for Door {
                 self.is_open = true;
                 cx.unstash();
             }
+            Msg::OpenLater => {
+                let delay = tokio::time::sleep(Duration::from_secs(1));
+                cx.pipe(delay, |()| Msg::Opened).await;
+            }
+            Msg::Opened => {
+                self.note(format!("opened with {} stashed", cx.stashed()));
+                self.is_open = true;
+                cx.unstash();
+            }
+            Msg::Deferred(inner) => cx.stash(*inner)?,
             Msg::Close => self.is_open = false,
             early @ (Msg::Note(_) | Msg::Ask(..)) if !self.is_open => {
                 if let Err(full) = cx.stash(early) {
@@ -170,6 +185,38 @@ async fn unstashed_messages_are_handled_in_order_before_the_queue() {
     assert_eq!(scene.log(), "note 4, note 100");
     scene.tell([Msg::Open]).await;
     assert_eq!(scene.log(), "note 5, note 6, note 7");
+}
+
+#[tokio::test(start_paused = true)]
+async fn message_that_is_stashed_again_follows_the_current_replay() {
+    let scene = Scene::new(Stash::default()).await;
+    let deferred = |message| Msg::Deferred(Box::new(message));
+    let stashed = [deferred(Msg::Note(1)), Msg::Open, Msg::Note(2)];
+    scene.tell(stashed.map(deferred)).await;
+    scene.tell([Msg::Open, Msg::Note(3)]).await;
+    assert_eq!(scene.log(), "note 2, note 1, note 3");
+}
+
+#[tokio::test(start_paused = true)]
+async fn renewal_passes_task_results_on_ahead_of_the_stash() {
+    let mut scene = Scene::new(Stash::default()).await;
+    scene
+        .tell([Msg::OpenLater, Msg::Note(1), Msg::Note(2)])
+        .await;
+    scene.host.renew();
+    scene.restart().await;
+    settle().await;
+    assert_eq!(scene.log(), "opened with 0 stashed, note 1, note 2");
+}
+
+#[tokio::test(start_paused = true)]
+async fn host_counts_each_time_that_a_message_is_stashed() {
+    let mut scene = Scene::new(Stash::bounded(2)).await;
+    scene.tell((1..=3).map(Msg::Note)).await;
+    scene.host.renew();
+    scene.restart().await;
+    settle().await;
+    assert_eq!((scene.host.handled(), scene.host.times_stashed()), (5, 4));
 }
 
 #[tokio::test(start_paused = true)]

@@ -172,7 +172,7 @@ impl HostHandle {
     }
 
     /// Requests an orderly stop before a planned restart. The next incarnation receives all
-    /// unhandled messages, including stashed messages and task results.
+    /// unhandled messages, starting with the task results and then the stashed messages.
     ///
     /// The actor exits when none of its tasks runs. Any other stop or drain takes precedence.
     pub fn renew(&self) {
@@ -258,6 +258,13 @@ impl HostHandle {
         self.target.handled()
     }
 
+    /// Returns how often a message was stashed, over all incarnations. [`handled`](Self::handled)
+    /// counts such a message again when it leaves the stash.
+    #[doc(hidden)]
+    pub fn times_stashed(&self) -> u64 {
+        self.target.times_stashed()
+    }
+
     /// Whether its incarnation has a timer that is still to fire.
     pub fn has_timers(&self) -> bool {
         self.target.has_timers()
@@ -303,6 +310,7 @@ pub(crate) trait Hosted: Send + Sync {
     fn queue_depth(&self) -> usize;
     fn mailbox_load(&self) -> MailboxLoad;
     fn handled(&self) -> u64;
+    fn times_stashed(&self) -> u64;
     fn has_timers(&self) -> bool;
     fn reference(self: Arc<Self>) -> Box<dyn Any + Send>;
     fn path(&self) -> Arc<str>;
@@ -452,6 +460,10 @@ impl<M: Send + 'static> Hosted for Cell<M> {
 
     fn handled(&self) -> u64 {
         self.core.handled()
+    }
+
+    fn times_stashed(&self) -> u64 {
+        Cell::times_stashed(self)
     }
 
     fn has_timers(&self) -> bool {

@@ -165,6 +165,7 @@ impl<A: Actor> Context<A> {
             }
             let header = MessageHeader::context(context.take().map(MessageContext::put_aside));
             stashed.waiting.push_back(Envelope { message, header });
+            stashed.times_stashed += 1;
             Ok(())
         })?;
 
@@ -173,7 +174,12 @@ impl<A: Actor> Context<A> {
     }
 
     /// Schedules all stashed messages to be handled in order, after the current message and before
-    /// any other. A message that is stashed again comes after them.
+    /// any message in the mailbox. A message that is stashed again comes after them.
+    ///
+    /// That also applies if the handler of an unstashed message calls `unstash`: the rest of the
+    /// earlier call is handled first, and so overtakes the messages that were stashed again. To keep
+    /// the original order, let that handler tell its own actor a message, and change the state and
+    /// unstash in the handler of that message.
     pub fn unstash(&mut self) {
         if self.stashed() > 0 && !scope::is_given_up() {
             self.cell.with_stash(|stashed| {
@@ -202,6 +208,8 @@ struct Stashed<M> {
     /// To be handled before the mailbox.
     replay: VecDeque<Envelope<M>>,
     round: Round,
+    /// How often a message was stashed, over all incarnations.
+    times_stashed: u64,
 }
 
 /// The minimum number of consecutive task results before the mailbox gets a turn.
@@ -241,6 +249,7 @@ impl<M: Send + 'static> Cell<M> {
                 waiting: VecDeque::new(),
                 replay: VecDeque::new(),
                 round: Round::default(),
+                times_stashed: 0,
             };
             let stashed: Box<dyn Any + Send> = Box::new(stashed);
             stashed
@@ -258,6 +267,13 @@ impl<M: Send + 'static> Cell<M> {
             return 0;
         }
         self.with_stash(|stashed| stashed.waiting.len() + stashed.replay.len())
+    }
+
+    pub(crate) fn times_stashed(&self) -> u64 {
+        if !self.core.has_stash() {
+            return 0;
+        }
+        self.with_stash(|stashed| stashed.times_stashed)
     }
 
     /// Schedules a message after the unstashed ones and before the mailbox. Callable from any
@@ -321,6 +337,10 @@ impl<M: Send + 'static> Cell<M> {
             let mut all = std::mem::take(&mut stashed.waiting);
             all.append(&mut stashed.replay);
             if is_renewed {
+                // The next incarnation does not know which tasks were running. If it began new work
+                // first, it would take their results for those of its own tasks.
+                all.make_contiguous()
+                    .sort_by_key(|envelope| !is_task_result(envelope));
                 all.iter_mut().for_each(give_to_the_next);
             }
             stashed.replay = all;
