@@ -68,6 +68,7 @@ mod shortage;
 pub mod singleton;
 mod starts;
 mod succession;
+mod tasks;
 mod terms;
 mod upkeep;
 

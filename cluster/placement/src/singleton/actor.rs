@@ -21,12 +21,14 @@ use treewarden_cluster::{
 };
 use treewarden_runtime::{
     Actor, ActorRef, AddressState, ExitReason, Failure, Init, Monitor, MonitorEvent, WeakActorRef,
+    host::HostHandle,
 };
 use treewarden_supervisor::{
     AutoShutdown, Backoff, Child, Restart, Shutdown, Supervisor, TaskContext,
 };
 
 use super::{Deposed, Owner, presence::Presence, tree_child};
+use crate::tasks::{TaskWait, has_tasks};
 
 /// How long a handover waits for the accepted calls.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -66,12 +68,15 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   An actor that exits or waits for its restart is not restarted, which ends that time early.
 ///   A [recycled](Child::recycle) actor starts again, and continues with the calls.
 ///   Its own calls to the name do not wait for the next holder.
-/// - A [task](treewarden_runtime::Context::pipe) delays a handover only through a deferred reply.
-///   The actor's stop waits for the other tasks, but drops their results. To handle those results,
-///   [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also handles its
-///   mailbox after it has lost its majority, so it can overlap with its successor.
-/// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
-///   They can therefore tell each other while they finish their calls.
+/// - After its calls, the actor handles the results of its [tasks](treewarden_runtime::Context::pipe)
+///   for up to 2 of those seconds. Its stop waits for the other tasks, but drops their results. To
+///   handle those too, [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also
+///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
+/// - A handler's tell does not wait for a handover, because its node keeps the message for the next
+///   holder. Singletons can therefore tell each other while they finish their calls, on any nodes.
+/// - An ask and a task's tell do wait for the next holder. If the old holder waits for that caller,
+///   the handover exceeds its time, so give such an ask a short timeout. A node that stops or leaves
+///   hands over its singletons one at a time, in reverse start order.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
 ///   own node, because such a tell goes directly into the mailbox. Its caller then gets `NoReply`.
 ///   To pass on a request whose reply the singleton defers, ask the singleton and relay the answer.
@@ -318,12 +323,13 @@ impl NameHolder {
 
     /// Waits until the actor has handled its accepted calls, for at most [`DRAIN_TIMEOUT`].
     async fn hand_over<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
-        // Running tasks do not count, because an actor that polls with a chain of tasks would use up
-        // the whole time in each handover.
         let groups = self.node.groups();
+        let host = host_of(actor);
+        let has_work = || actor.queue_depth() > 0 || actor.is_handling() || actor.has_stashed();
+        let mut task_wait = TaskWait::default();
         let finished = async {
             groups.finish_calls(actor).await;
-            while actor.queue_depth() > 0 || actor.is_handling() || actor.has_stashed() {
+            while !task_wait.is_over(has_work, || host.as_ref().is_some_and(has_tasks)) {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };
@@ -338,12 +344,11 @@ impl NameHolder {
         let drained = async {
             tokio::select! {
                 biased;
-                () = finished => {}
                 () = interrupted => {}
+                () = finished => {}
             }
         };
-        let has_timed_out =
-            !self.deposed.is_set() && timeout(DRAIN_TIMEOUT, drained).await.is_err();
+        let has_timed_out = timeout(DRAIN_TIMEOUT, drained).await.is_err();
 
         if self.deposed.is_set() {
             tracing::warn!(
@@ -352,7 +357,7 @@ impl NameHolder {
                 "the singleton stops at once, because this node has lost its majority or its lease, \
                  or was not confirmed after a pause; queued asks go to the next holder, and tells become dead letters"
             );
-        } else if has_timed_out {
+        } else if has_timed_out && (!task_wait.has_begun() || has_work()) {
             tracing::warn!(
                 singleton = &*self.name,
                 queued = actor.queue_depth(),
@@ -361,6 +366,12 @@ impl NameHolder {
             );
         }
     }
+}
+
+/// Returns the handle that shows the actor's tasks, unless its path leads to another root.
+fn host_of<M: RemoteMessage>(actor: &ActorRef<M>) -> Option<HostHandle> {
+    let host = actor.system().host_at(&actor.path())?;
+    (host.reference().downcast_ref() == Some(actor)).then_some(host)
 }
 
 fn is_running_or_recycled<M>(actor: &ActorRef<M>) -> bool {

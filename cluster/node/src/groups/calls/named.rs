@@ -1,6 +1,6 @@
 //! Calls to the current holder of a name.
 //!
-//! A call waits in its caller's task, so there is no buffer whose messages could be lost. It is sent
+//! A call waits in its caller's task, unless it is a [deferred](super::deferred) tell. It is sent
 //! only over an established link. Otherwise, a call that follows a crash would be queued for a link
 //! that never opens, and would fail although the next holder could handle it.
 
@@ -19,9 +19,17 @@ use tokio::{
 };
 use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
-use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms, wire};
+use treewarden_runtime::{
+    AskError, DeadLetterReason, MessageContext, TellError,
+    plumbing::guest::{self, Travelling},
+    routing::AskTerms,
+    wire,
+};
 
-use super::ask::Question;
+use super::{
+    ask::Question,
+    deferred::{Place, handover_group},
+};
 use crate::{
     groups::{
         Address, ClusterGroups, ClusterRef, ClusterTellError, Found, drain,
@@ -59,6 +67,9 @@ impl WaitLimits {
     /// Sets how many calls of the handle and its clones can wait at once.
     ///
     /// Further calls fail immediately, as if the mailbox were full. The default is 10,000.
+    ///
+    /// In the handover of a singleton, this node also keeps up to this number of tells from handlers.
+    /// Further tells wait.
     pub fn calls(mut self, calls: usize) -> Self {
         self.calls = calls.min(Semaphore::MAX_PERMITS);
         self
@@ -79,7 +90,7 @@ pub(super) struct Named<M> {
     pub(super) name: String,
     /// The singleton or keyed set that provides the holders, if there is one with this name.
     provider: Arc<str>,
-    wait_time: Duration,
+    limits: WaitLimits,
     lookup: Mutex<Lookup<M>>,
     /// Has a permit for each further call that may wait.
     capacity: Semaphore,
@@ -123,6 +134,11 @@ impl<M: RemoteMessage> Holder<M> {
             ClusterRef::Remote(_) => None,
         }
     }
+
+    /// Returns whether the calling code runs in this holder.
+    fn is_current(&self) -> bool {
+        matches!(&self.actor, ClusterRef::Local(actor) if actor.is_current())
+    }
 }
 
 impl<M> Clone for Holder<M> {
@@ -143,7 +159,17 @@ enum NoHolder {
     /// This node stops, and no other one can become the holder.
     Deserted,
     TooManyCalls,
+    /// The old actor of the key is stalled, and may be waiting for this ask.
+    Stalled,
     ShutDown,
+}
+
+/// The place in which a call waits.
+#[derive(Clone, Copy, PartialEq)]
+enum Waiter {
+    Caller,
+    /// The task of the first deferred tell. No call is ahead of it, and it has been accepted.
+    Deferred,
 }
 
 impl<M: RemoteMessage> Named<M> {
@@ -157,7 +183,7 @@ impl<M: RemoteMessage> Named<M> {
             groups,
             name: name.to_owned(),
             provider,
-            wait_time: limits.time,
+            limits,
             lookup: Mutex::new(Lookup {
                 generation: None,
                 holder: None,
@@ -234,10 +260,33 @@ impl<M: RemoteMessage> Named<M> {
         })
     }
 
-    pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
-        let mut deadline = Instant::now() + self.wait_time;
+    pub(super) fn has_deferred_tells(&self) -> bool {
+        self.groups.directory.deferred.last(&self.name).is_some()
+    }
+
+    pub(super) async fn tell(self: &Arc<Self>, message: M) -> Result<(), ClusterTellError<M>> {
+        let deadline = Instant::now() + self.limits.time;
+        self.send(message, deadline, Waiter::Caller).await
+    }
+
+    async fn send(
+        self: &Arc<Self>,
+        mut message: M,
+        mut deadline: Instant,
+        waiter: Waiter,
+    ) -> Result<(), ClusterTellError<M>> {
+        let is_handler = guest::current() != 0;
         loop {
-            let holder = match self.wait_for_holder(deadline).await {
+            // The box keeps the future of a tell that need not wait small.
+            let deferral = async { Box::pin(self.wait_for_place()).await };
+            let found = tokio::select! {
+                biased;
+                found = self.wait_for_holder(deadline, waiter) => found,
+                Some(place) = deferral, if is_handler => {
+                    return self.defer(message, deadline, place);
+                }
+            };
+            let holder = match found {
                 Ok(holder) => holder,
                 Err(reason) => return Err(self.tell_error(reason, message)),
             };
@@ -252,7 +301,7 @@ impl<M: RemoteMessage> Named<M> {
             };
 
             // The time that the tell has waited for capacity does not count.
-            deadline = Instant::now() + self.wait_time;
+            deadline = Instant::now() + self.limits.time;
             let is_repeated = match error {
                 ClusterTellError::Local(TellError::Stopped(_) | TellError::Gone(_)) => {
                     self.is_replaced(&holder, deadline, || true).await
@@ -274,13 +323,82 @@ impl<M: RemoteMessage> Named<M> {
         }
     }
 
+    /// Waits until a handler's tell must be deferred, and takes a place for it. Returns `None` if
+    /// there is no place, or no next holder.
+    async fn wait_for_place(&self) -> Option<Place> {
+        let group = handover_group(&self.name);
+        let mut name = self.watch(Subject::Name(self.name.clone()));
+        let mut handover = self.watch(Subject::Group(group.clone()));
+
+        // The next holder may wait for this handler too, while the deferred tells fill its mailbox.
+        let must_defer = || match self.look_up() {
+            Some(_) => self.has_deferred_tells(),
+            None => !self.groups.addresses(&group).is_empty(),
+        };
+        while !must_defer() {
+            tokio::select! {
+                biased;
+                change = name.changed() => change?,
+                change = handover.changed() => change?,
+            }
+        }
+
+        if self.groups.is_deserted(&self.provider) == Some(true) {
+            return None;
+        }
+        let deferred = &self.groups.directory.deferred;
+        deferred.enter(&self.name, self.limits.calls)
+    }
+
+    /// Sends a tell from a task, after the tells that are ahead of its place.
+    fn defer(
+        self: &Arc<Self>,
+        message: M,
+        deadline: Instant,
+        mut place: Place,
+    ) -> Result<(), ClusterTellError<M>> {
+        let Some(links) = self.groups.directory.links() else {
+            return Err(self.tell_error(NoHolder::ShutDown, message));
+        };
+
+        let named = self.clone();
+        let sending = async move {
+            if let Some(previous) = place.previous.take() {
+                previous.reached().await;
+            }
+            if let Err(error) = named.send(message, deadline, Waiter::Deferred).await {
+                let system = named.groups.directory.system();
+                let path = || named.name.as_str().into();
+                let reason = if error.is_full() {
+                    DeadLetterReason::DroppedNewest
+                } else {
+                    DeadLetterReason::Stopped
+                };
+                guest::discard(
+                    system,
+                    path,
+                    error.into_message(),
+                    Travelling::default(),
+                    reason,
+                );
+            }
+            drop(place);
+        };
+
+        // The tell passes on the span of its handler.
+        let context = MessageContext::inherited().unwrap_or_default();
+        task::detach_on(links.runtime(), context.scope(sending));
+        Ok(())
+    }
+
     /// Asks the holder of the name. If the holder has not handled the request because it has
     /// stopped or has no link, waits for a holder again and repeats the request.
     ///
     /// If the ask has a deadline, `note_deadline` gets it with the message of each attempt.
-    /// `note_holder` gets the receiver of each attempt.
+    /// `note_holder` gets the receiver of each attempt. `key` is present if the name is a bucket.
     pub(super) async fn ask<T: Send + 'static>(
         self: &Arc<Self>,
+        key: Option<&str>,
         terms: AskTerms,
         question: Question<'_, M, T>,
         note_deadline: fn(&mut M, Instant),
@@ -289,7 +407,7 @@ impl<M: RemoteMessage> Named<M> {
         // This deadline limits only the waits for a holder. The reply is awaited under `terms`,
         // which may have no deadline.
         let own_deadline = deadline_of(&terms);
-        let next_deadline = || own_deadline.unwrap_or_else(|| Instant::now() + self.wait_time);
+        let next_deadline = || own_deadline.unwrap_or_else(|| Instant::now() + self.limits.time);
         let mut deadline = next_deadline();
         let links = self
             .groups
@@ -303,13 +421,23 @@ impl<M: RemoteMessage> Named<M> {
         drop(links);
 
         loop {
-            let holder = self.wait_for_holder(deadline).await;
+            let holder = self.wait_for_holder(deadline, Waiter::Caller).await;
             let holder = holder.map_err(|reason| self.ask_error(reason))?;
             if holder.is_stopped {
                 if self.is_replaced(&holder, deadline, || true).await {
                     continue;
                 }
                 return Err(AskError::Dead.into());
+            }
+
+            // The new host of a key would keep the ask until the old actor has stopped. If that
+            // actor runs here, the ask waits here, where it can still fail as safe to retry.
+            if let Some(key) = key.filter(|_| !holder.actor.is_local())
+                && let Some(stop) = self.groups.old_actor_stop(&self.provider, key)
+            {
+                let stopped = self.wait_for_old_actor(stop, deadline).await;
+                stopped.map_err(|reason| self.ask_error(reason))?;
+                continue;
             }
 
             let incarnation = holder.incarnation();
@@ -364,9 +492,36 @@ impl<M: RemoteMessage> Named<M> {
         }
     }
 
-    /// Returns a holder that is local, has an established link, or is known to be stopped.
-    async fn wait_for_holder(self: &Arc<Self>, deadline: Instant) -> Result<Holder<M>, NoHolder> {
-        if let Some(holder) = self.cached().filter(needs_no_link) {
+    async fn wait_for_old_actor(
+        &self,
+        stop: oneshot::Receiver<bool>,
+        deadline: Instant,
+    ) -> Result<(), NoHolder> {
+        let permit = self.capacity.try_acquire();
+        let _permit = permit.map_err(|_| NoHolder::TooManyCalls)?;
+        match timeout_at(deadline, stop).await {
+            Ok(Ok(false)) => Err(NoHolder::Stalled),
+            // A host that was killed drops the sender.
+            Ok(Ok(true) | Err(_)) => Ok(()),
+            Err(_) => Err(NoHolder::TimedOut),
+        }
+    }
+
+    /// Returns a holder that is local, has an established link, or is known to be stopped. The call
+    /// stays behind the tells that were deferred before it.
+    async fn wait_for_holder(
+        self: &Arc<Self>,
+        deadline: Instant,
+        waiter: Waiter,
+    ) -> Result<Holder<M>, NoHolder> {
+        let ahead = match waiter {
+            Waiter::Caller => self.groups.directory.deferred.last(&self.name),
+            Waiter::Deferred => None,
+        };
+
+        // The deferred tells may be waiting for the holder, so its own calls cannot wait for them.
+        let is_free = |holder: &Holder<M>| ahead.is_none() || holder.is_current();
+        if let Some(holder) = self.cached().filter(needs_no_link).filter(is_free) {
             return Ok(holder);
         }
 
@@ -385,12 +540,20 @@ impl<M: RemoteMessage> Named<M> {
         // Without its node, a blocking caller has no runtime for the timer below.
         self.groups.directory.links().ok_or(NoHolder::ShutDown)?;
 
-        let Ok(_permit) = self.capacity.try_acquire() else {
+        let permit = (waiter == Waiter::Caller).then(|| self.capacity.try_acquire());
+        let Ok(_permit) = permit.transpose() else {
             self.dial_unless_searching();
             return Err(NoHolder::TooManyCalls);
         };
+        let waiting = async {
+            if let Some(ahead) = ahead {
+                ahead.reached().await;
+            }
+            self.await_search().await
+        };
+
         // The box keeps the future of a call that need not wait small.
-        let found = Box::pin(timeout_at(deadline, self.await_search())).await;
+        let found = Box::pin(timeout_at(deadline, waiting)).await;
         found.unwrap_or(Err(NoHolder::TimedOut))
     }
 
@@ -496,7 +659,7 @@ impl<M: RemoteMessage> Named<M> {
         had_stopped: impl FnOnce() -> bool,
     ) -> bool {
         // A holder cannot stop while its own handler waits.
-        if matches!(&holder.actor, ClusterRef::Local(actor) if actor.is_current()) {
+        if holder.is_current() {
             return false;
         }
 
@@ -565,7 +728,7 @@ impl<M: RemoteMessage> Named<M> {
                 message,
                 target: self.describe(),
             },
-            NoHolder::TooManyCalls => RemoteTellError::Full(message),
+            NoHolder::TooManyCalls | NoHolder::Stalled => RemoteTellError::Full(message),
             NoHolder::ShutDown => RemoteTellError::ShutDown(message),
         })
     }
@@ -575,7 +738,7 @@ impl<M: RemoteMessage> Named<M> {
             NoHolder::TimedOut | NoHolder::Deserted => RemoteAskError::NoReceiver {
                 target: self.describe(),
             },
-            NoHolder::TooManyCalls => AskError::Refused.into(),
+            NoHolder::TooManyCalls | NoHolder::Stalled => AskError::Refused.into(),
             NoHolder::ShutDown => RemoteAskError::ShutDown,
         }
     }

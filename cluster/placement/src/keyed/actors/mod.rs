@@ -32,7 +32,10 @@ use self::{
     progress::{Counts, Outcome, Progress},
 };
 use super::{Settings, predecessors::Predecessors};
-use crate::log_limit::log_limited;
+use crate::{
+    log_limit::log_limited,
+    tasks::{TaskWait, has_tasks},
+};
 
 /// After this many failed starts in a row, the queued messages become dead letters. An exit without
 /// [`Progress`] counts as a failed start.
@@ -89,6 +92,7 @@ struct Entry<M> {
     /// Whether the last attempt to start has failed, and no start has succeeded since.
     is_failing: bool,
     progress: Progress,
+    task_wait: TaskWait,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -330,22 +334,34 @@ impl<M: Send + 'static> Actors<M> {
         });
     }
 
-    /// Stops the actors that have no work, and no task whose result a stop would drop.
+    /// Stops the actors that have no work, and whose tasks have ended or have had their time.
     pub(super) fn stop_finished(&self) {
-        // The work is read again, because a task delivers its result just before it stops counting.
         self.stop_where(|entry, now| {
-            !entry.has_work(now) && !entry.has_tasks() && !entry.has_work(now)
+            let mut task_wait = entry.task_wait;
+            let is_over = task_wait.is_over(|| entry.has_work(now), || has_tasks(&entry.host));
+            entry.task_wait = task_wait;
+            is_over
         });
     }
 
+    /// Returns whether the actor of a key has [stalled](TaskWait::has_stalled) in its handover.
+    pub(super) fn has_stalled(&self, key: &str) -> bool {
+        let mut state = self.state.locked();
+        let entry = state.entries.get_mut(key);
+        entry.is_some_and(|entry| entry.task_wait.has_stalled(&entry.host))
+    }
+
     /// Stops the actors that meet a condition, unless their keys have a backlog.
-    fn stop_where(&self, may_stop: impl Fn(&Entry<M>, Instant) -> bool) {
+    fn stop_where(&self, may_stop: impl Fn(&mut Entry<M>, Instant) -> bool) {
         let mut state = self.state.locked();
         state.abandon_dropped_asks();
 
         let now = Instant::now();
-        for (key, entry) in &state.entries {
-            if may_stop(entry, now) && !state.backlogs.contains_key(key) {
+        let State {
+            entries, backlogs, ..
+        } = &mut *state;
+        for (key, entry) in entries {
+            if !backlogs.contains_key(key) && may_stop(entry, now) {
                 entry.stop();
             }
         }
@@ -429,6 +445,7 @@ impl<M: Send + 'static> Entry<M> {
             failed_starts: 0,
             is_failing: false,
             progress: Progress::default(),
+            task_wait: TaskWait::default(),
         }
     }
 
@@ -452,11 +469,6 @@ impl<M: Send + 'static> Entry<M> {
             || self.actor.is_handling()
             || self.actor.has_stashed()
             || open_replies.any(|replies| replies.are_awaited(now))
-    }
-
-    fn has_tasks(&self) -> bool {
-        let details = self.host.inspect().children;
-        details.iter().any(|detail| &*detail.kind == "tasks")
     }
 
     fn stop(&self) {

@@ -1,7 +1,9 @@
 //! The actors of a [`Keyed`]. `lives` has the cases of one node, and `moves` those of a cluster.
 //! `overload` has those of full mailboxes, `stops` those of graceful stops, and `reports` those of
-//! logs and health checks. `singletons` runs the same actor as a singleton.
+//! logs and health checks. `singletons` runs the same actor as a singleton. `cycles` has the actors
+//! that wait for each other in a handover.
 
+mod cycles;
 mod lives;
 mod moves;
 mod overload;
@@ -67,6 +69,9 @@ enum Msg {
     Defer(Duration, Reply<usize>),
     /// Asks this room for its machine, and answers with the result.
     Relay(ActorHandle<Msg>, Reply<Result<usize, String>>),
+    /// Like `Relay`, but asks in a task whose result is `Relayed`.
+    PipedRelay(ActorHandle<Msg>, Reply<Result<usize, String>>),
+    Relayed(Result<usize, String>, Reply<Result<usize, String>>),
     /// Tells a note to this room. If that is returned, it becomes a note of the key [`RETURNED`].
     Pass(ActorHandle<Msg>, u32),
     /// Takes this time, and is then treated as a note.
@@ -220,6 +225,14 @@ impl Actor for Room {
                 let machine = other.ask(Msg::Locate).await;
                 reply.send(machine.map_err(|error| format!("{error:?}")));
             }
+            Msg::PipedRelay(other, reply) => {
+                let asking = async move {
+                    let machine = other.ask(Msg::Locate).await;
+                    machine.map_err(|error| format!("{error:?}"))
+                };
+                cx.pipe(asking, |answer| Msg::Relayed(answer, reply)).await;
+            }
+            Msg::Relayed(answer, reply) => reply.send(answer),
             Msg::Tick(period) => {
                 cx.send_every(period, MissedTicks::Skip, move || Msg::Sleep(period / 2));
             }

@@ -116,7 +116,15 @@ fn handover_of_a_key_handles_the_results_of_tasks() {
 }
 
 #[test]
-fn chain_of_tasks_does_not_delay_the_handover_of_a_singleton() {
+fn handover_of_a_singleton_handles_the_results_of_tasks() {
+    let (mut game, room) = Game::with_singleton(1, SecondStart::TakesOneSecond, |child| child);
+    game.tell_all(&room, vec![Msg::Pipe(SECOND / 2, 1), Msg::Pipe(SECOND, 2)]);
+    game.cluster.stop(0, Stop::TreeFirst);
+    assert_eq!(game.notes(NAME), [1, 2]);
+}
+
+#[test]
+fn chain_of_tasks_does_not_use_up_the_handover_of_a_singleton() {
     let (mut game, room) = Game::with_singleton(1, SecondStart::TakesOneSecond, |child| child);
     game.tell_all(&room, vec![Msg::Poll]);
     let began = game.cluster.now;
@@ -128,7 +136,7 @@ fn chain_of_tasks_does_not_delay_the_handover_of_a_singleton() {
 fn singleton_with_drain_handles_the_results_of_tasks() {
     let (mut game, room) =
         Game::with_singleton(1, SecondStart::TakesOneSecond, |child| child.drain(true));
-    game.tell_all(&room, vec![Msg::Pipe(SECOND, 1), Msg::Pipe(2 * SECOND, 2)]);
+    game.tell_all(&room, vec![Msg::Pipe(SECOND, 1), Msg::Pipe(3 * SECOND, 2)]);
     game.cluster.stop(0, Stop::TreeFirst);
     assert_eq!(game.notes(NAME), [1, 2]);
 }

@@ -6,7 +6,7 @@ use super::*;
 use crate::simulation::cluster::Stop;
 
 impl Game {
-    fn add_singleton(&mut self, machine: usize, name: &'static str) {
+    pub(super) fn add_singleton(&mut self, machine: usize, name: &'static str) {
         let log = self.log.clone();
         self.cluster.on(machine, async move |program| {
             let factory = move |_| Room::new(name.to_owned(), machine, log.clone());
@@ -17,7 +17,7 @@ impl Game {
 
     /// Stops the first `hosts` machines, and checks that no timeout was needed.
     #[track_caller]
-    fn stop_promptly(&mut self, hosts: usize, order: Stop) {
+    pub(super) fn stop_promptly(&mut self, hosts: usize, order: Stop) {
         let began = self.cluster.now;
         self.cluster.stop_together(&Vec::from_iter(0..hosts), order);
         let time = self.cluster.now - began;
