@@ -206,7 +206,8 @@ pub struct Plan {
     /// The directory. It is created if necessary.
     pub dir: PathBuf,
     /// The cluster's name. `None` uses the name recorded in the directory: in the file `cluster`,
-    /// or else in the node certificates. Without either, the name is `dev`.
+    /// or else in the node certificates. Without either, the name is `dev`. A name that differs from
+    /// the recorded one is rejected.
     pub cluster: Option<String>,
     /// The names of the nodes.
     pub nodes: Vec<String>,
@@ -254,8 +255,8 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
                 wanted: wanted.clone(),
             });
         }
-        (Some(cluster), _) | (None, Some(cluster)) => cluster.clone(),
-        (None, None) => cluster_of_certificates(&plan.dir)?,
+        (Some(cluster), _) => cluster.clone(),
+        (None, wanted) => cluster_of_certificates(&plan.dir, wanted.as_deref())?,
     };
 
     // All names are checked before the first file is written. That of the cluster is recorded even
@@ -392,14 +393,22 @@ fn any_certificate_of(dir: &Path, cluster: &str) -> Option<PathBuf> {
     node_certificates(dir).find_map(|(path, der)| (cluster_of(der)? == cluster).then_some(path))
 }
 
-/// Returns the cluster of the node certificates in `dir`, or the default if there are none.
-fn cluster_of_certificates(dir: &Path) -> Result<String, CertsError> {
+/// Returns the cluster of the node certificates in `dir`, which must include the `wanted` one.
+/// Without certificates, it returns the wanted cluster or the default.
+fn cluster_of_certificates(dir: &Path, wanted: Option<&str>) -> Result<String, CertsError> {
     let clusters = node_certificates(dir).filter_map(|(_, der)| cluster_of(der));
     let distinct = Vec::from_iter(BTreeSet::from_iter(clusters));
-    match &distinct[..] {
-        [] => Ok(CLUSTER_DEFAULT.to_owned()),
-        [cluster] => Ok(cluster.clone()),
-        several => {
+    match (&distinct[..], wanted) {
+        ([], _) => Ok(wanted.unwrap_or(CLUSTER_DEFAULT).to_owned()),
+        ([existing, ..], Some(wanted)) if !distinct.iter().any(|cluster| cluster == wanted) => {
+            Err(CertsError::OtherCluster {
+                existing: existing.clone(),
+                wanted: wanted.to_owned(),
+            })
+        }
+        (_, Some(wanted)) => Ok(wanted.to_owned()),
+        ([cluster], None) => Ok(cluster.clone()),
+        (several, None) => {
             let said = format!(
                 "it is missing, and the node certificates belong to several clusters ({}); specify \
                  the name of the cluster",

@@ -33,13 +33,29 @@ fn lost_cluster_name_is_taken_from_the_node_certificates() {
 }
 
 #[test]
+fn directory_without_its_cluster_file_rejects_another_name() {
+    let dir = temp_dir();
+    let dir = dir.path();
+    write(dir, Some("prod"), &["a"]).unwrap();
+    fs::remove_file(dir.join("cluster")).unwrap();
+
+    let error = write(dir, Some("prd"), &["b"]).unwrap_err();
+    assert!(
+        matches!(&error, CertsError::OtherCluster { existing, .. } if existing == "prod"),
+        "{error}"
+    );
+    write(dir, Some("prod"), &["b"]).unwrap();
+}
+
+#[test]
 fn certificates_of_two_clusters_require_an_explicit_name() {
     let dir = temp_dir();
     let dir = dir.path();
-    for (cluster, node) in [("shop", "a"), ("mail", "b")] {
-        write(dir, Some(cluster), &[node]).unwrap();
-        fs::remove_file(dir.join("cluster")).unwrap();
-    }
+    let other = temp_dir();
+    write(dir, Some("shop"), &["a"]).unwrap();
+    write(other.path(), Some("mail"), &["b"]).unwrap();
+    fs::copy(other.path().join("b.pem"), dir.join("b.pem")).unwrap();
+    fs::remove_file(dir.join("cluster")).unwrap();
 
     let error = write(dir, None, &["c"]).unwrap_err().to_string();
     assert!(error.contains("mail, shop"), "{error}");
