@@ -7,6 +7,7 @@ use treewarden_cluster::{
     Node,
     groups::{Change, GroupError},
     remote::RemoteMessage,
+    singleton::SingletonConfig,
 };
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, SlowSubscriber};
 use treewarden_test_node as test_node;
@@ -270,4 +271,22 @@ async fn overview_escapes_only_the_control_characters_of_a_name() {
     let order = treewarden_runtime::ActionOrder::by("eve");
     let overview = actions[0].act(order).await.unwrap();
     assert_eq!(overview, "name\tO'Brien \"x\" dom\\user\\t\\n\ta\n");
+}
+
+#[tokio::test]
+async fn overview_does_not_count_singletons_among_the_names() {
+    let (node, greeter) = start("a", &[]).await;
+    let singletons = ["first", "z"];
+    let config = || SingletonConfig::new(Duration::from_secs(2));
+    let _elections = singletons.map(|name| node.singleton(name, config()));
+    let names = (0..51).map(|number| format!("n{number:02}"));
+    for name in names.chain(singletons.map(str::to_owned)) {
+        node.groups().register(&name, &greeter).unwrap();
+    }
+
+    let actions = node.system().actions_at("directory");
+    let order = treewarden_runtime::ActionOrder::by("eve");
+    let overview = actions[0].act(order).await.unwrap();
+    assert_eq!(overview.matches("\nname\t").count(), 50, "{overview}");
+    assert!(overview.ends_with("omitted\tname\t1\n"), "{overview}");
 }

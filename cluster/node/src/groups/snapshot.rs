@@ -113,13 +113,22 @@ impl Directory {
         self.with(|state| with_prefix(state, prefix).map(with_node).collect())
     }
 
-    /// Returns the first names that are not internal, and the number of further ones.
-    pub(crate) fn first_names(&self, count: usize) -> (Vec<(String, NodeId)>, usize) {
+    /// Returns the first names that are neither internal nor `excluded`, and the number of further
+    /// ones. The excluded names must be distinct, and not internal.
+    pub(crate) fn first_names(
+        &self,
+        count: usize,
+        excluded: &[&str],
+    ) -> (Vec<(String, NodeId)>, usize) {
         self.with(|state| {
             let holders = state.replica.holders();
-            let names = holders.iter().filter(|(name, _)| !is_internal(name));
+            let is_listed = |name: &str| !is_internal(name) && !excluded.contains(&name);
+            let names = holders.iter().filter(|(name, _)| is_listed(name));
             let first: Vec<_> = names.take(count).map(with_node).collect();
-            let omitted = holders.len() - with_prefix(state, "~").count() - first.len();
+
+            let registered = excluded.iter().filter(|name| holders.contains_key(**name));
+            let unlisted = with_prefix(state, "~").count() + registered.count();
+            let omitted = holders.len() - unlisted - first.len();
             (first, omitted)
         })
     }

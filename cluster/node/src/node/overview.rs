@@ -77,11 +77,10 @@ fn overview(node: &Inner) -> String {
     }
 
     // A singleton's actor has the singleton's name.
-    let (names, omitted) = node.directory.first_names(NAMES_MAX);
+    let listed = Vec::from_iter(singletons.keys().map(String::as_str));
+    let (names, omitted) = node.directory.first_names(NAMES_MAX, &listed);
     for (name, holder) in names {
-        if !singletons.contains_key(&name) {
-            line("name", &name, holder.name.as_str());
-        }
+        line("name", &name, holder.name.as_str());
     }
     if omitted > 0 {
         line("omitted", "name", &omitted.to_string());
