@@ -273,6 +273,43 @@ fn renewed_certificate_is_found_beside_the_expired_one() {
 }
 
 #[test]
+fn valid_certificate_that_expires_last_is_used_with_any_key() {
+    let authority = Authority::new();
+    let until =
+        |year| move |params: &mut CertificateParams| params.not_after = date_time_ymd(year, 1, 1);
+    let new = authority.issue(until(2100));
+    let same_key = || KeyPair::from_pem(&new.key).unwrap();
+    let others = [
+        authority.issue_for(same_key(), until(2090)),
+        authority.issue(until(2090)),
+        authority.issue(until(2020)),
+        Authority::new().issue_for(same_key(), until(2110)),
+    ];
+
+    for other in &others {
+        for pair in [[other, &new], [&new, other]] {
+            let certificates = pair.map(|issued| issued.certificate.as_str()).concat();
+            let keys = pair.map(|issued| issued.key.as_str()).concat();
+            let credentials = check(&authority.pem, &certificates, &keys).unwrap();
+            let ends_at = credentials.ends_at().map(|ends| ends.as_secs());
+            assert_eq!(ends_at, Some(4_102_444_800));
+        }
+    }
+}
+
+#[test]
+fn later_expiry_does_not_select_the_certificate_of_another_node() {
+    let authority = Authority::new();
+    let a = authority.issue(|params| params.not_after = date_time_ymd(2090, 1, 1));
+    let b = authority.issue(|params| {
+        params.subject_alt_names = vec![SanType::URI("treewarden://prod/b".try_into().unwrap())];
+    });
+    let both = [a.key, a.certificate, b.key, b.certificate].concat();
+    let credentials = check(&authority.pem, &both, &both).unwrap();
+    assert_eq!(credentials.identity().node, "a");
+}
+
+#[test]
 fn damaged_block_without_line_breaks_is_reported() {
     let authority = Authority::new();
     let node = authority.issue(|_| {});

@@ -78,6 +78,9 @@ impl Credentials {
     /// certificates, in any order. `key` contains the node's private key. Other text and other PEM
     /// blocks are ignored. A world-readable private key is accepted with a warning.
     ///
+    /// The files may contain several certificates and keys of the node. Of the certificates that are
+    /// valid when the files are loaded, the one that expires last is used.
+    ///
     /// # Errors
     ///
     /// See [`CredentialsError`].
@@ -133,7 +136,7 @@ impl Credentials {
         let chain = certificates(certificate, Part::Certificate)?;
         let keys = pem::private_keys(key)
             .map_err(|problem| CredentialsError::in_pem(Part::Key, problem))?;
-        Self::of_one_key(authority, chain, keys)
+        Self::of_best_pair(authority, chain, keys)
     }
 
     /// Creates credentials from DER-encoded certificates and a DER-encoded key.
@@ -146,19 +149,19 @@ impl Credentials {
         chain: Vec<CertificateDer<'static>>,
         key: PrivateKeyDer<'static>,
     ) -> Result<Self, CredentialsError> {
-        Self::of_one_key(authority, chain, vec![key])
+        Self::of_best_pair(authority, chain, vec![key])
     }
 
-    /// Creates credentials from the first of `keys` that belongs to a certificate in `chain`. Its
-    /// first valid certificate is the node's, and the others are intermediates.
-    fn of_one_key(
+    /// Creates credentials from one of `keys` and its certificate in `chain`. The first valid pair
+    /// determines the node, and of that node's valid pairs, the one that expires last is used.
+    fn of_best_pair(
         authority: Vec<CertificateDer<'static>>,
-        mut chain: Vec<CertificateDer<'static>>,
+        chain: Vec<CertificateDer<'static>>,
         keys: Vec<PrivateKeyDer<'static>>,
     ) -> Result<Self, CredentialsError> {
         let provider = Arc::new(ring::default_provider());
-        let OwnKey { key, certificates } = own_first(&provider, &mut chain, keys)?;
-        Identity::of_certificate(&chain[0]).map_err(CredentialsError::Identity)?;
+        let pairs = pairs(&provider, &chain, &keys)?;
+        Identity::of_certificate(&pairs[0].chain[0]).map_err(CredentialsError::Identity)?;
 
         let mut roots = RootCertStore::empty();
         for certificate in authority {
@@ -175,29 +178,36 @@ impl Credentials {
             .build()
             .map_err(|error| CredentialsError::Authority(error.to_string()))?;
         let now = ends::now();
-        let verify = |chain: &[CertificateDer<'static>]| {
-            let (own, intermediates) = (&chain[0], &chain[1..]);
-            server_verifier.verify(own, intermediates, now)?;
-            client_verifier.verify_client_cert(own, intermediates, now)
+        let verify = |pair: &Pair<'_>| -> Result<Identity, CredentialsError> {
+            let (own, intermediates) = (&pair.chain[0], &pair.chain[1..]);
+            server_verifier
+                .verify(own, intermediates, now)
+                .and_then(|_| client_verifier.verify_client_cert(own, intermediates, now))
+                .map_err(|error| CredentialsError::unacceptable(&error))?;
+            Identity::of_certificate(own).map_err(CredentialsError::Identity)
         };
 
-        // A renewed certificate may follow the expired one for the same key.
-        let mut verified = verify(&chain);
-        for next in 1..certificates {
-            if verified.is_err() {
-                chain.swap(0, next);
-                verified = verify(&chain).or(verified);
+        // If no pair is valid, the error is that of the first one.
+        let mut verdicts: Vec<_> = pairs.iter().map(verify).collect();
+        let first = verdicts.iter().position(Result::is_ok).unwrap_or(0);
+        let later_verdicts = verdicts.split_off(first + 1);
+        let identity = verdicts.swap_remove(first)?;
+
+        // A renewed certificate may follow one that is still valid.
+        let expiries = Ends::new(server_verifier.clone(), identity.cluster.clone());
+        let mut best = &pairs[first];
+        for (pair, verdict) in pairs[first + 1..].iter().zip(later_verdicts) {
+            let is_of_node = verdict.is_ok_and(|other| other == identity);
+            if is_of_node && expiries.of(&pair.chain) > expiries.of(&best.chain) {
+                best = pair;
             }
         }
-        verified.map_err(|error| CredentialsError::unacceptable(&error))?;
-        let own = &chain[0];
-        let identity = Identity::of_certificate(own).map_err(CredentialsError::Identity)?;
 
-        let expiries = Ends::new(server_verifier.clone(), identity.cluster.clone());
-        let starts_at = ends::start_of(own);
-        let ends_at = expiries.of(&chain);
-        let client = client_config(&provider, server_verifier, &chain, &key)?;
-        let server = server_config(&provider, client_verifier, chain, key)?;
+        let Pair { key, chain } = best;
+        let starts_at = ends::start_of(&chain[0]);
+        let ends_at = expiries.of(chain);
+        let client = client_config(&provider, server_verifier, chain, key)?;
+        let server = server_config(&provider, client_verifier, chain.clone(), key.clone_key())?;
         let loaded = Loaded {
             starts_at,
             ends_at,
@@ -245,20 +255,23 @@ impl Credentials {
     }
 }
 
-/// The key of a node.
-struct OwnKey {
-    key: PrivateKeyDer<'static>,
-    /// The number of its certificates, which is at least 1.
-    certificates: usize,
+/// A private key and one of its certificates.
+struct Pair<'k> {
+    key: &'k PrivateKeyDer<'static>,
+    /// The key's certificate, followed by all others as possible intermediates.
+    chain: Vec<CertificateDer<'static>>,
 }
 
-/// Moves the certificates that belong to one of the keys to the front, and returns that key.
-fn own_first(
+/// Matches the keys to their certificates, in the order of the keys. Returns at least one pair.
+fn pairs<'k>(
     provider: &CryptoProvider,
-    chain: &mut [CertificateDer<'static>],
-    keys: Vec<PrivateKeyDer<'static>>,
-) -> Result<OwnKey, CredentialsError> {
-    let first = chain.first().ok_or(CredentialsError::NoCertificate)?;
+    certificates: &[CertificateDer<'static>],
+    keys: &'k [PrivateKeyDer<'static>],
+) -> Result<Vec<Pair<'k>>, CredentialsError> {
+    let first = certificates
+        .first()
+        .ok_or(CredentialsError::NoCertificate)?;
+    let mut pairs = Vec::new();
     let mut wrong = None;
     for key in keys {
         let signing = match provider.key_provider.load_private_key(key.clone_key()) {
@@ -268,19 +281,19 @@ fn own_first(
                 continue;
             }
         };
-        let is_own = |certificate: &CertificateDer<'static>| {
-            let pair = CertifiedKey::new(vec![certificate.clone()], signing.clone());
-            pair.keys_match().is_ok()
-        };
-        let certificates = chain
-            .iter()
-            .filter(|certificate| is_own(certificate))
-            .count();
-        if certificates > 0 {
-            chain.sort_by_cached_key(|certificate| !is_own(certificate));
-            return Ok(OwnKey { key, certificates });
+        for (place, certificate) in certificates.iter().enumerate() {
+            let certified = CertifiedKey::new(vec![certificate.clone()], signing.clone());
+            if certified.keys_match().is_ok() {
+                let mut chain = certificates.to_vec();
+                chain[..=place].rotate_right(1);
+                pairs.push(Pair { key, chain });
+            }
         }
     }
+    if !pairs.is_empty() {
+        return Ok(pairs);
+    }
+
     // If the certificate names no node, report that instead of the key mismatch.
     Identity::of_certificate(first).map_err(CredentialsError::Identity)?;
     let wrong = wrong.unwrap_or(InconsistentKeys::KeyMismatch.into());
