@@ -518,6 +518,12 @@ pub(crate) fn error_from_wire(error: NoAnswer) -> (AskError, Option<RemoteAskErr
     (plain, None)
 }
 
+/// Returns whether a message type with this name is the application's. The names of Treewarden's own
+/// protocols have a reserved prefix.
+pub(crate) fn is_of_application(message: &str) -> bool {
+    !message.starts_with("treewarden/")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

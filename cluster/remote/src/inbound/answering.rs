@@ -30,7 +30,7 @@ use crate::{
     },
     counters::{InHand, LinkCount, LinkCounters, WARNING_INTERVAL},
     credit::Window,
-    frame::{FRAGMENT_BYTES, Frame, NoAnswer, SHARED_CHANNEL},
+    frame::{FRAGMENT_BYTES, Frame, Nack, NoAnswer, SHARED_CHANNEL},
     message::error_to_wire,
 };
 
@@ -45,8 +45,8 @@ pub(crate) struct Answering {
     pub(super) exposures: Arc<Exposures>,
     site: Site,
     /// It is dropped with the link, which marks the link's replies as abandoned.
-    asker: Arc<()>,
-    /// When an undecodable message was last logged.
+    asker: Weak<()>,
+    /// When an undecodable or discarded message was last logged.
     warned_at: Mutex<Option<Instant>>,
     window: Window,
     /// The largest message that this node accepts, in bytes.
@@ -70,6 +70,7 @@ impl Answering {
         caller: NodeId,
         environment: &LinkEnvironment<'_>,
         message_bytes_max: usize,
+        asker: &Arc<()>,
     ) -> Arc<Self> {
         let config = environment.config;
         Arc::new_cyclic(|myself| Self {
@@ -80,7 +81,7 @@ impl Answering {
             deliveries: environment.deliveries.clone(),
             exposures: environment.exposures.clone(),
             site: environment.site,
-            asker: Arc::default(),
+            asker: Arc::downgrade(asker),
             warned_at: Mutex::default(),
             window: config.window,
             message_bytes_max: config.message_bytes_max,
@@ -96,7 +97,13 @@ impl Answering {
 
     /// Runs `decode`, and routes the replies that it decodes to this link.
     pub(super) fn importing<R>(self: &Arc<Self>, decode: impl FnOnce() -> R) -> R {
-        wire::with_asker(Some(&self.asker), || wire::receive(self.clone(), decode))
+        // After the end of the link, the replies are abandoned as soon as this function returns.
+        let asker = self.asker.upgrade().unwrap_or_default();
+        wire::with_asker(Some(&asker), || wire::receive(self.clone(), decode))
+    }
+
+    pub(super) fn has_link_ended(&self) -> bool {
+        self.asker.strong_count() == 0
     }
 
     pub(crate) fn window(&self) -> Window {
@@ -107,14 +114,33 @@ impl Answering {
         &self.counters
     }
 
-    /// Logs why a message for the actor at `receiver` failed to decode, at most once in an interval.
-    pub(crate) fn log_undecodable(&self, receiver: &str, error: &CodecError) {
+    /// Returns `true` at most once in an interval.
+    fn take_turn_to_warn(&self) -> bool {
         let mut warned_at = self.warned_at.locked();
         if warned_at.is_some_and(|at| at.elapsed() < WARNING_INTERVAL) {
-            return;
+            return false;
         }
         *warned_at = Some(Instant::now());
-        drop(warned_at);
+        true
+    }
+
+    /// Counts a message that the actor at `path` has rejected after the end of the link, and logs
+    /// that at most once in an interval.
+    pub(super) fn report_discarded(&self, path: &str, reason: Nack) {
+        self.counters.add(LinkCount::MessagesDiscarded, 1);
+        if self.take_turn_to_warn() {
+            tracing::warn!(
+                %path, node = %self.caller, ?reason,
+                "messages from another node were discarded: the mailbox rejected them after their link had ended"
+            );
+        }
+    }
+
+    /// Logs why a message for the actor at `receiver` failed to decode, at most once in an interval.
+    pub(crate) fn log_undecodable(&self, receiver: &str, error: &CodecError) {
+        if !self.take_turn_to_warn() {
+            return;
+        }
 
         // The cause can quote a value of any length from the message.
         let error: String = error.to_string().chars().take(500).collect();

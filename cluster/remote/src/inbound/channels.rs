@@ -1,9 +1,12 @@
 //! Opens and closes the channels of an inbound link, and delivers whole or fragmented messages.
 
+use std::sync::Arc;
+
 use tokio::time::Instant;
 
 use super::{
     InboundLink,
+    backlogs::Destination,
     channel::{Forwarding, Inbound, Start},
     exposed::Holder,
 };
@@ -12,6 +15,7 @@ use crate::{
     credit::Overrun,
     error::LinkError,
     frame::{Frame, Messages, OpenRefusal, WireContext, varint},
+    message::is_of_application,
 };
 
 /// The number of refused channels that a dialer may leave unclosed. It exceeds what a dialer with
@@ -19,7 +23,21 @@ use crate::{
 const REFUSED_CHANNELS_MAX: usize = 1 << 20;
 
 /// A channel that was not refused.
-pub(super) type OpenChannel = Box<dyn Inbound>;
+pub(super) struct OpenChannel {
+    pub(super) inbound: Box<dyn Inbound>,
+    /// The exposed name, if the channel carries messages of the application.
+    target: Option<Arc<str>>,
+}
+
+impl OpenChannel {
+    /// Returns the receiver of the channel's backlog, if that outlives the link.
+    fn destination(&self) -> Option<Destination> {
+        Some(Destination {
+            target: self.target.clone()?,
+            message_type: self.inbound.message_type(),
+        })
+    }
+}
 
 /// An owned copy of a frame's context. The time until the last fragment arrives is subtracted from
 /// its deadline.
@@ -127,12 +145,15 @@ impl InboundLink<'_> {
         self.answering.pipe.note_read(messages);
         match self.channels.get_mut(&channel.into()) {
             Some(Some(open)) => {
-                if let Some(successor) = open.follow_name() {
-                    *open = successor;
+                if let Some(successor) = open.inbound.follow_name() {
+                    open.inbound = successor;
                 }
-                match deliver(&mut **open) {
+                match deliver(&mut *open.inbound) {
                     Ok(None) => {}
-                    Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
+                    Ok(Some(forwarding)) => match open.destination() {
+                        Some(destination) => self.forwarders.spawn(destination, forwarding),
+                        None => drop(self.tasks.spawn(forwarding)),
+                    },
                     Err(_overrun) => return Err(LinkError::Rules("it exceeded its credit")),
                 }
             }
@@ -165,11 +186,20 @@ impl InboundLink<'_> {
             }
             Err(OpenRefusal::UnknownTarget) => {
                 let found = self.exposures.find_endpoint(target, message, version);
-                found.map(|endpoint| endpoint.open(channel, answering))
+                found.map(|endpoint| OpenChannel {
+                    inbound: endpoint.open(channel, answering),
+                    target: None,
+                })
             }
             found => found.map(|actor| {
-                let holder = Holder::new(target.into(), &actor);
-                actor.open(Start::new(channel, Some(holder), answering))
+                let target = Arc::<str>::from(target);
+                let holder = Holder::new(target.clone(), &actor);
+                let open = OpenChannel {
+                    inbound: actor.open(Start::new(channel, Some(holder), answering)),
+                    target: is_of_application(message).then_some(target),
+                };
+                self.wait_for_earlier_boots(&open);
+                open
             }),
         };
         if let Err(reason) = opened {
@@ -180,6 +210,21 @@ impl InboundLink<'_> {
         match self.channels.insert(channel.into(), opened.ok()) {
             None => Ok(()),
             Some(_) => Err(LinkError::Rules("it opened a channel twice")),
+        }
+    }
+
+    /// Keeps the messages of a new channel behind the backlogs of its node's earlier boots.
+    fn wait_for_earlier_boots(&mut self, open: &OpenChannel) {
+        let caller = &self.answering.caller;
+        if let Some(destination) = open.destination()
+            && let Some(ahead) = self.backlogs.ahead_of(caller, self.lane, &destination)
+            && let Some(forwarding) = open.inbound.start_forwarder()
+        {
+            let delayed = async move {
+                ahead.await;
+                forwarding.await;
+            };
+            self.forwarders.spawn(destination, Box::pin(delayed));
         }
     }
 }

@@ -7,6 +7,7 @@
 //! largest message. This cannot deadlock, because the reader at the other end never stops reading.
 
 mod answering;
+pub(crate) mod backlogs;
 pub(crate) mod channel;
 mod channels;
 pub(crate) mod deliveries;
@@ -19,13 +20,17 @@ mod watch;
 use std::sync::{Arc, Mutex, atomic::Ordering};
 
 use tokio::{
-    task::{AbortHandle, JoinSet, yield_now},
+    task::{AbortHandle, JoinError, JoinSet, yield_now},
     time::Instant,
 };
 use treewarden_base::env::HashMap;
 use treewarden_runtime::wire;
 
-use self::{deliveries::Deliveries, exposed::Exposures};
+use self::{
+    backlogs::{Backlogs, Forwarders},
+    deliveries::Deliveries,
+    exposed::Exposures,
+};
 use crate::{
     codec::shared_bytes::decoding,
     config::LinkConfig,
@@ -40,6 +45,7 @@ use crate::{
     counters::LinkCounters,
     error::LinkError,
     frame::{Decoder, FRAME_BYTES_MAX, Frame, RELEASES_DELIVERY, SHARED_CHANNEL},
+    lane::Lane,
     transport::Reader,
 };
 use treewarden_membership::swim::NodeId;
@@ -56,23 +62,33 @@ pub(crate) struct LinkEnvironment<'h> {
     pub(crate) config: &'h LinkConfig,
     pub(crate) counters: &'h Arc<LinkCounters>,
     pub(crate) deliveries: &'h Arc<Mutex<Deliveries<Awaited>>>,
+    pub(crate) backlogs: &'h Backlogs,
 }
 
-/// Serves a link until it ends, and returns the reason. All tasks of the link have stopped by then.
+/// Serves a link until it ends, and returns the reason. All tasks of the link have stopped by then,
+/// except for the forwarders that continue in [`Backlogs`].
 pub(crate) async fn serve(
     mut greeted: Greeted,
     environment: &LinkEnvironment<'_>,
     caller: &NodeId,
+    lane: Lane,
     stop: &mut StopReceiver,
 ) -> LinkError {
+    // The new link gets a whole window, and its messages must not overtake those of the previous one.
+    environment.backlogs.discard(caller, lane).await;
+
     let pipe = Arc::new(Pipe::new(environment.config));
+    let asker = Arc::new(());
     let mut link = InboundLink {
         answering: Answering::new(
             pipe.clone(),
             caller.clone(),
             environment,
             greeted.message_bytes_max,
+            &asker,
         ),
+        lane,
+        backlogs: environment.backlogs,
         exposures: environment.exposures,
         config: environment.config,
         channels: Numbered::default(),
@@ -81,6 +97,7 @@ pub(crate) async fn serve(
         messages: LargeIn::new(),
         monitors: HashMap::default(),
         tasks: JoinSet::new(),
+        forwarders: Forwarders::default(),
     };
 
     let reading = async {
@@ -104,16 +121,20 @@ pub(crate) async fn serve(
     )
     .await;
 
-    // The forwarders must be gone before a newer link is read, or their messages could be
+    // The forwarders in `tasks` must be gone before a newer link is read, or their messages could be
     // reordered.
     pipe.end();
+    drop(asker);
     link.tasks.shutdown().await;
+    environment.backlogs.keep(caller, lane, link.forwarders);
     pipe::linger(greeted.reader, &why, environment.config).await;
     why
 }
 
 struct InboundLink<'a> {
     answering: Arc<Answering>,
+    lane: Lane,
+    backlogs: &'a Backlogs,
     exposures: &'a Exposures,
     config: &'a LinkConfig,
     /// A refused channel is `None`, and its messages are dropped.
@@ -125,8 +146,18 @@ struct InboundLink<'a> {
     /// Fragmented messages that are being reassembled, by channel.
     messages: LargeIn<u32, Option<OwnedContext>>,
     monitors: HashMap<u64, AbortHandle>,
-    /// Forwarders and monitors.
+    /// Monitors, and the forwarders of Treewarden's own protocols. They stop with the link.
     tasks: JoinSet<()>,
+    /// The forwarders of the application's channels.
+    forwarders: Forwarders,
+}
+
+/// Fails if a task of the link has panicked, because its channel would stall.
+fn check_task(ended: Result<(), JoinError>) -> Result<(), LinkError> {
+    if ended.is_err_and(|error| error.is_panic()) {
+        return Err(LinkError::Rules("a mailbox panicked"));
+    }
+    Ok(())
 }
 
 /// The reader yields after a single read of at least this many bytes.
@@ -222,12 +253,8 @@ impl InboundLink<'_> {
                         None => return Err(timeouts.end()),
                     }
                 }
-                Some(ended) = self.tasks.join_next() => {
-                    if ended.is_err_and(|error| error.is_panic()) {
-                        // The channel of the panicked task would stall.
-                        return Err(LinkError::Rules("a mailbox panicked"));
-                    }
-                }
+                Some(ended) = self.tasks.join_next() => check_task(ended)?,
+                Some(ended) = self.forwarders.join_next() => check_task(ended)?,
             }
         }
     }
@@ -288,7 +315,7 @@ impl InboundLink<'_> {
             } => self.open(channel, target, message, version),
             Frame::Close { channel } => match self.close(channel) {
                 Some(Some(open)) => {
-                    open.close();
+                    open.inbound.close();
                     Ok(())
                 }
                 // The channel was refused, so it has no backlog to deliver first.

@@ -63,6 +63,7 @@ impl Links {
         let before = std::mem::replace(&mut self.shared.local.locked().id, id.clone());
         if before != id {
             self.break_all();
+            self.shared.discard_backlogs();
         }
     }
 

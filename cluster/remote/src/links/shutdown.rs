@@ -163,6 +163,7 @@ impl Shared {
         for served in self.callers.locked().values() {
             served.stop.send_replace(Some(LinkError::ShutDown));
         }
+        self.discard_backlogs();
         self.exposures.clear();
     }
 }

@@ -77,6 +77,7 @@ async fn both_nodes_report_a_backlog_that_outlasts_the_shutdown() {
     }
 
     soon(a.links.shutdown()).await;
+    soon(b.links.shutdown()).await;
     until(|| b.count(LinkCount::MessagesDiscarded) > 1).await;
 
     let log = format!("{:?}", log.take());

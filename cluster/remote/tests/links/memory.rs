@@ -107,12 +107,15 @@ impl Network {
     }
 
     pub(crate) fn start(&self, name: &str, config: LinkConfig) -> Node {
+        self.start_boot(id(name, 1), config)
+    }
+
+    pub(crate) fn start_boot(&self, id: NodeId, config: LinkConfig) -> Node {
         let (listener, incoming) = mpsc::unbounded_channel();
         let mut listeners = self.listeners.lock().unwrap();
         let addr = SocketAddr::from(([127, 0, 0, 1], listeners.len() as u16));
         listeners.push(listener);
 
-        let id = id(name, 1);
         self.world.place(&id, Location::At(addr));
         let port = Port {
             network: self.clone(),
@@ -126,7 +129,7 @@ impl Network {
         };
         Node {
             links: Links::start(port, identity, config, Arc::new(self.clone())).unwrap(),
-            system: System::new(name),
+            system: System::new(id.name.as_str()),
             world: self.world.clone(),
             id,
         }

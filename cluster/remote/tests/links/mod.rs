@@ -1,6 +1,7 @@
 //! Black-box tests of remote references, over real sockets on loopback or a network in memory.
 
 mod acknowledged;
+mod backlogs;
 mod backpressure;
 mod context;
 mod credentials;

@@ -51,8 +51,7 @@ async fn warning_counts_the_only_waiting_message() {
     }
 
     settle().await;
-    network.cut();
-    settle().await;
+    soon(b.links.shutdown()).await;
     assert_eq!(b.count(LinkCount::MessagesDiscarded), 1);
     let log = format!("{:?}", log.take());
     assert!(log.contains("were discarded"), "{log}");

@@ -10,7 +10,7 @@
 //! * The reader starts it under the lock, but checks whether it is running without the lock. The
 //!   reader may therefore see a stopped forwarder as running, but never a running one as stopped.
 //! * It records the credit that it grants for the reader before the sender can receive the grant.
-//! * It stops with its link. Its remaining messages are discarded and counted, and their asks fail.
+//! * It can be aborted once its link has ended. Its remaining messages are then discarded and counted.
 
 use std::{
     collections::VecDeque,
@@ -38,7 +38,7 @@ use crate::{
 };
 use treewarden_base::sync::MutexExt;
 
-/// A forwarder's future. The link must poll it to completion, or drop it when the link ends.
+/// A forwarder's future. The link must poll it to completion, or drop it after its end.
 pub(crate) type Forwarding = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 pub(super) struct Forwarder<M> {

@@ -1,6 +1,6 @@
 //! Replaces the working links to a node without losing a tell.
 //!
-//! The acceptor discards its backlog when a link ends. A *hold* therefore closes the channels with
+//! The acceptor may discard the backlog of an ended link. A *hold* therefore closes the channels with
 //! [user data](super::TargetKey::has_user_data), and the acceptor confirms each one when its
 //! messages have reached the mailbox. Their senders wait until the hold ends, also if the link ends
 //! in the meantime.

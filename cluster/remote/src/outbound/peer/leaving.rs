@@ -1,6 +1,6 @@
 //! What happens to a peer's messages when the node at either end shuts down gracefully.
 //!
-//! **This node leaves.** The acceptor discards its backlog when a link ends. A *flush* therefore
+//! **This node leaves.** The acceptor may discard the backlog of an ended link. A *flush* therefore
 //! closes the channels first, and the acceptor confirms each one when its messages have reached the
 //! mailbox. The acceptors of all releases do that.
 //!

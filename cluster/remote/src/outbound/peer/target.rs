@@ -27,7 +27,7 @@ impl TargetKey {
     /// Returns whether the messages are the application's. Treewarden's own protocols, whose names
     /// have a reserved prefix, and its endpoints have their own ways to recover from a lost link.
     pub(super) fn is_of_application(&self) -> bool {
-        !self.is_endpoint && !self.message.starts_with("treewarden/")
+        !self.is_endpoint && message::is_of_application(self.message)
     }
 
     /// Returns whether the channel can carry tells of the application, also through sharding.

@@ -1,6 +1,6 @@
 //! Closes a link that is not used, without losing or reordering a message.
 //!
-//! The acceptor discards its backlog when a link ends. The first check that finds the link unused
+//! The acceptor may discard the backlog of an ended link. The first check that finds the link unused
 //! therefore closes only its channels, and the acceptor confirms each one when its messages have
 //! reached the mailbox. A later check closes the link itself. From that moment, new frames wait for
 //! the next link. The acceptors of all releases understand both steps.
