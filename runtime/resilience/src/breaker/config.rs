@@ -128,8 +128,9 @@ impl BreakerConfig {
         self
     }
 
-    /// Sets the time after the last probe's start at which unfinished probes are replaced by a new
-    /// round, from 1 ms to an hour. It should exceed the timeout of the calls.
+    /// Sets the time after the last probe's start at which a new round of probes is admitted, from
+    /// 1 ms to an hour. Unfinished probes still count when they end. It should exceed the timeout of
+    /// the calls, or more than [`probes`](Self::probes) calls can be in flight.
     #[must_use]
     pub fn probe_timeout(mut self, probe_timeout: Duration) -> Self {
         self.probe_timeout = probe_timeout;

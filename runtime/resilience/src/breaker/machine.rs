@@ -48,6 +48,8 @@ struct Round {
     /// When the state changed last.
     changed_at: Option<Instant>,
     probes: Counts,
+    /// How many rounds have timed out since the breaker became half-open.
+    lost_in_a_row: u16,
 }
 
 /// A snapshot of a breaker's state and history.
@@ -291,9 +293,13 @@ impl Breaker {
     /// change its result.
     pub(super) fn record_probe(&self, generation: u16, outcome: Sample, now: Instant) {
         self.transition(now, |word, round| {
-            if word.generation() != generation {
+            // The probes of lost rounds count too. Otherwise calls that are slower than the probe
+            // timeout could never close the breaker.
+            let rounds_ago = word.generations_since(generation);
+            if word.state() != State::HalfOpen || rounds_ago > round.lost_in_a_row {
                 return None;
             }
+
             round.probes.calls += 1;
             round.probes.failed += u64::from(outcome.failed);
             round.probes.slow += u64::from(outcome.slow);
@@ -349,6 +355,10 @@ impl Breaker {
         self.transition(now, |word, round| {
             (word.generation() == seen.generation()).then(|| {
                 round.probes = Counts::default();
+                round.lost_in_a_row = match cause {
+                    Cause::ProbesLost => round.lost_in_a_row.saturating_add(1),
+                    _ => 0,
+                };
                 let patience_ms = self.ms_after(now, self.config.probe_timeout);
                 (
                     word.next(State::HalfOpen, self.config.probes, patience_ms),

@@ -19,7 +19,8 @@
 //!   cancellation is not a failure. [`Outcome::NotCounted`] does the same for a call that never
 //!   reached the dependency.
 //! - A permit that is never returned (a hung probe) does not block the breaker permanently: a new
-//!   round begins `probe_timeout` after the last probe was admitted.
+//!   round begins `probe_timeout` after the last probe was admitted. If a probe of an earlier round
+//!   ends while the breaker is still half-open, it counts for the current round.
 //! - A retry around an open breaker ends at once, unless it is configured to wait
 //!   ([`Rejected::wait_for_probe`]).
 //! - Admission is never random: the half-open state admits exactly `probes` calls in each round.

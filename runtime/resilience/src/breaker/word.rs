@@ -65,6 +65,11 @@ impl Word {
         ((self.0 >> GENERATION_SHIFT) & GENERATION_MASK) as u16
     }
 
+    /// Returns how many generations have started since `earlier`.
+    pub(super) fn generations_since(self, earlier: u16) -> u16 {
+        self.generation().wrapping_sub(earlier) & GENERATION_MASK as u16
+    }
+
     /// Returns the number of probes that a half-open breaker can still admit.
     pub(super) fn permits(self) -> u32 {
         ((self.0 >> PERMIT_SHIFT) as u32) & PERMITS_MAX

@@ -14,6 +14,8 @@ const PATIENCE_MS: u64 = 700;
 struct Model {
     state: State,
     period: u64,
+    /// The period in which the breaker last left the open state.
+    first_round: u64,
     window: VecDeque<bool>,
     length: usize,
     min_calls: usize,
@@ -56,6 +58,9 @@ impl Model {
                 _ => false,
             };
         if round_over {
+            if self.state == State::Open {
+                self.first_round = self.period + 1;
+            }
             self.probes_left = self.probes;
             self.probes_passed = 0;
             self.probes_failed = 0;
@@ -75,7 +80,8 @@ impl Model {
 
     /// `failed` is `None` for a permit that is dropped.
     fn finish(&mut self, period: u64, failed: Option<bool>, now_ms: u64) {
-        if period != self.period {
+        let is_probe = self.state == State::HalfOpen && period >= self.first_round;
+        if period != self.period && !(is_probe && failed.is_some()) {
             return;
         }
         match (self.state, failed) {
@@ -135,6 +141,7 @@ fn pair(random: &mut Xorshift) -> (Breaker, Model) {
     let model = Model {
         state: State::Closed,
         period: 0,
+        first_round: 0,
         window: VecDeque::new(),
         length: length as usize,
         min_calls: min_calls as usize,

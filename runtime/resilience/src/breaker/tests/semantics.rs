@@ -134,6 +134,20 @@ fn lost_probes_are_replaced_after_the_probe_timeout() {
 }
 
 #[test]
+fn probes_that_outlast_their_round_still_decide() {
+    for (failed, expected) in [(false, State::Closed), (true, State::Open)] {
+        let (breaker, now) = opened(config().probe_timeout(secs(5)));
+        let round = |at| [(); 3].map(|()| breaker.try_acquire(now + secs(at)).unwrap());
+        let [first, _second, _third] = [1, 6, 11].map(round);
+
+        for probe in first {
+            probe.finish(failed, || now + secs(12));
+        }
+        assert_eq!(breaker.state(), expected);
+    }
+}
+
+#[test]
 fn open_time_doubles_to_its_maximum_and_resets_on_close() {
     let (breaker, mut now) = opened(config());
     for wait in [1, 2, 4, 4, 4] {
