@@ -11,6 +11,7 @@ use super::monitoring::{Counters, count};
 use super::{NoAnswer, Reason};
 use crate::breaker::{self, Breaker, Outcome};
 use crate::bulkhead::{self, Bulkhead};
+use crate::hedge;
 use crate::rate::{Limited, Rate};
 use crate::retry::{Attempt, Class, Decision, Failed, Idempotency, Operation, Retry};
 use crate::throttle::Throttle;
@@ -235,7 +236,7 @@ impl<'a> Call<'a> {
         count(&self.policies.counters.failures);
         let last = self.last.expect("a call gives up only after a failure");
         NoAnswer {
-            maybe_handled: self.maybe_handled,
+            maybe_handled: hedge::doubt::exchange(self.maybe_handled),
             error: None,
             reason: last.reason,
             retry_after: last.retry_after,

@@ -46,6 +46,8 @@
 //! ```
 
 mod config;
+#[cfg(feature = "tokio")]
+pub(crate) mod doubt;
 mod latencies;
 mod machine;
 #[cfg(feature = "tokio")]

@@ -6,13 +6,31 @@ use std::task::Poll;
 
 use tokio::time::{Instant, sleep_until};
 
-use super::Hedge;
+use super::{Hedge, doubt};
 use crate::retry::Idempotency;
 
 /// What happened first.
 enum Event<R> {
     Ended(usize, R),
     HedgeDue,
+}
+
+/// An attempt in flight.
+struct Running<F> {
+    number: u32,
+    future: Pin<Box<F>>,
+    /// Whether one of its calls to a dependency has failed, and may have taken effect.
+    is_in_doubt: bool,
+}
+
+impl<F> Running<F> {
+    fn new(number: u32, future: F) -> Self {
+        Self {
+            number,
+            future: Box::pin(future),
+            is_in_doubt: false,
+        }
+    }
 }
 
 impl Hedge {
@@ -26,6 +44,10 @@ impl Hedge {
     /// Returns the error of the attempt that failed last, and drops the other errors. Another
     /// attempt may have been handled, even if that one was not. So once `attempt` was invoked with
     /// a number above 1, the error does not show that the operation had no effect.
+    ///
+    /// The exception is an attempt that awaits a [`Dependency`](crate::dependency::Dependency) and
+    /// returns its error at once. That `NoAnswer` also has `maybe_handled` set if a call of an
+    /// attempt that failed earlier may have been handled. Calls in spawned tasks are not covered.
     pub async fn run<T, E, F>(
         &self,
         idempotency: Idempotency,
@@ -37,7 +59,8 @@ impl Hedge {
         // The race decides when to start a hedge, which is a further attempt beside those that are
         // still running. An operation that is not idempotent gets only the first attempt.
         let mut race = self.begin(idempotency, Instant::now().into_std());
-        let mut running: Vec<(u32, Pin<Box<F>>)> = vec![(1, Box::pin(attempt(1)))];
+        let mut running = vec![Running::new(1, attempt(1))];
+        let mut has_failed_in_doubt = false;
 
         loop {
             let hedge_at = race.hedge_at().map(Instant::from_std);
@@ -54,8 +77,10 @@ impl Hedge {
                 let due = hedge_due.as_mut().poll(context);
 
                 // A ready response needs no hedge.
-                for (index, (_, future)) in running.iter_mut().enumerate() {
-                    if let Poll::Ready(outcome) = future.as_mut().poll(context) {
+                for (index, attempt) in running.iter_mut().enumerate() {
+                    let poll = || attempt.future.as_mut().poll(context);
+                    let polled = doubt::scope(has_failed_in_doubt, &mut attempt.is_in_doubt, poll);
+                    if let Poll::Ready(outcome) = polled {
                         return Poll::Ready(Event::Ended(index, outcome));
                     }
                 }
@@ -67,7 +92,7 @@ impl Hedge {
                 Event::HedgeDue => {
                     // If the budget refuses the hedge, `hedge_at` is `None` from then on.
                     if let Some(number) = race.hedge(Instant::now().into_std()) {
-                        running.push((number, Box::pin(attempt(number))));
+                        running.push(Running::new(number, attempt(number)));
                     }
                 }
                 Event::Ended(_, Ok(value)) => {
@@ -75,7 +100,13 @@ impl Hedge {
                     return Ok(value);
                 }
                 Event::Ended(index, Err(error)) => {
-                    let (number, _) = running.remove(index);
+                    let Running {
+                        number,
+                        is_in_doubt,
+                        ..
+                    } = running.remove(index);
+                    has_failed_in_doubt |= is_in_doubt;
+
                     // `failed` returns `true` if no other attempt is running. A hedge only covers a
                     // slow attempt, so a failure does not start another one.
                     if race.failed(number) {

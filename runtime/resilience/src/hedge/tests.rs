@@ -6,6 +6,11 @@ use super::*;
 use crate::budget::BudgetConfig;
 use crate::retry::Idempotency;
 use crate::testing::{for_seeds, ms, secs};
+#[cfg(feature = "tokio")]
+use crate::{
+    dependency::{DependencyConfig, NoAnswer},
+    retry::Class,
+};
 
 fn fixed(attempts_max: u32) -> HedgeConfig {
     let delay = HedgeDelay::Fixed(ms(10));
@@ -191,6 +196,74 @@ async fn attempt_that_uses_up_the_budget_of_its_task_is_hedged() {
     let clock = tokio::spawn(tokio::time::advance(ms(20)));
     assert_eq!(hedge.run(Idempotency::Natural, attempt).await, Ok(2));
     clock.await.unwrap();
+}
+
+/// Calls a dependency that fails with this class after this time.
+#[cfg(feature = "tokio")]
+async fn failing_call(class: Class, after_ms: u64) -> Result<(), NoAnswer<Class>> {
+    let dependency = DependencyConfig::new(secs(1)).build().unwrap();
+    let attempt = async |_| {
+        tokio::time::sleep(ms(after_ms)).await;
+        Err(class)
+    };
+    dependency.run_once(|class| (*class).into(), attempt).await
+}
+
+#[cfg(feature = "tokio")]
+#[tokio::test(start_paused = true)]
+async fn hedged_dependency_reports_a_possible_effect_of_any_attempt() {
+    use Class::{MaybeHandled, NotHandled};
+
+    let hedge = fixed(2).build().unwrap();
+    for classes in [
+        [MaybeHandled, NotHandled],
+        [NotHandled, MaybeHandled],
+        [NotHandled, NotHandled],
+    ] {
+        for times_ms in [[20, 50], [50, 20]] {
+            let call = |number: u32| {
+                let index = number as usize - 1;
+                failing_call(classes[index], times_ms[index])
+            };
+            let nested = |number| hedge.run(Idempotency::No, move |_| call(number));
+
+            let direct = hedge.run(Idempotency::Natural, call).await;
+            let nested = hedge.run(Idempotency::Natural, nested).await;
+            let reported = [direct, nested].map(|outcome| outcome.unwrap_err().maybe_handled);
+            let expected = classes.contains(&MaybeHandled);
+            assert_eq!(reported, [expected; 2], "{classes:?} {times_ms:?}");
+        }
+    }
+}
+
+#[cfg(feature = "tokio")]
+#[tokio::test(start_paused = true)]
+async fn possible_effect_is_reported_only_to_other_attempts() {
+    let hedge = fixed(2).build().unwrap();
+    let two_calls = async |_| {
+        let _ = failing_call(Class::MaybeHandled, 1).await;
+        failing_call(Class::NotHandled, 1).await
+    };
+    let second = hedge.run(Idempotency::Natural, two_calls).await;
+    assert!(!second.unwrap_err().maybe_handled);
+
+    // This call shares its task with the hedge, and ends between the two attempts.
+    let hedged = hedge.run(Idempotency::Natural, |_| {
+        failing_call(Class::MaybeHandled, 20)
+    });
+    let (_, unrelated) = tokio::join!(hedged, failing_call(Class::NotHandled, 25));
+    assert!(!unrelated.unwrap_err().maybe_handled);
+}
+
+#[cfg(feature = "tokio")]
+#[tokio::test(start_paused = true)]
+async fn run_can_be_spawned_although_its_error_is_not_send() {
+    let task = tokio::spawn(async {
+        let hedge = fixed(2).build().unwrap();
+        let attempt = |_| async { Err::<(), _>(std::rc::Rc::new(())) };
+        hedge.run(Idempotency::Natural, attempt).await.is_err()
+    });
+    assert!(task.await.unwrap());
 }
 
 #[test]
