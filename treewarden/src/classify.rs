@@ -24,6 +24,7 @@ use std::time::Duration;
 #[cfg(feature = "cluster")]
 use treewarden_cluster::remote::RemoteAskError;
 use treewarden_resilience::dependency::{NoAnswer, Reason};
+use treewarden_resilience::doubt;
 use treewarden_resilience::retry::{Class, Failed, RetryError};
 use treewarden_runtime::{AskError, RoutedAskError};
 
@@ -83,15 +84,20 @@ pub fn remote_ask(error: &RemoteAskError) -> Failed {
 ///
 /// It knows the errors of asks, gRPC statuses and a refused connection, and the [`NoAnswer`] of a
 /// `DependencyLayer` or of a call with one of those errors. After any other error, the request may
-/// have been handled. Classify a `NoAnswer` with an error type of your own by its `maybe_handled`.
+/// have been handled.
 ///
-/// It also knows a [`RetryError`] with one of those errors. After several attempts, that request
-/// may have been handled, because the error describes only the last attempt.
+/// The source of a retried call describes only its last attempt. So with any error type, the request
+/// may have been handled if the chain has a `NoAnswer` with `maybe_handled`, or a [`RetryError`]
+/// after several attempts or with the reason `NotIdempotent`.
 #[must_use]
 pub fn error(error: &(dyn Error + 'static)) -> Failed {
-    std::iter::successors(Some(error), |error| (*error).source())
+    let mut failed = std::iter::successors(Some(error), |error| (*error).source())
         .find_map(known_error)
-        .unwrap_or(Class::MaybeHandled.into())
+        .unwrap_or(Class::MaybeHandled.into());
+    if doubt::is_in_chain(error) {
+        failed.class = Class::MaybeHandled;
+    }
+    failed
 }
 
 fn known_error(error: &(dyn Error + 'static)) -> Option<Failed> {
@@ -133,7 +139,7 @@ fn known_call(error: &(dyn Error + 'static)) -> Option<Failed> {
     failed
 }
 
-/// Classifies a call by all its attempts, whereas its source describes only the last one.
+/// Classifies a call by how it ended. [`error`] adds the doubt about its attempts.
 fn call<E: Error + 'static>(failure: &(dyn Error + 'static)) -> Option<Failed> {
     if let Some(gave_up) = failure.downcast_ref::<RetryError<E>>() {
         return Some(retry_error(gave_up.attempts, failure.source()));
@@ -143,20 +149,14 @@ fn call<E: Error + 'static>(failure: &(dyn Error + 'static)) -> Option<Failed> {
 }
 
 fn retry_error(attempts: u32, last: Option<&(dyn Error + 'static)>) -> Failed {
-    match (attempts, last.map(error)) {
-        (0, _) => Class::NotHandled.into(),
-        (1, Some(only)) => only,
-        (_, last) => Failed {
-            class: Class::MaybeHandled,
-            retry_after: last.and_then(|last| last.retry_after),
-        },
+    match attempts {
+        0 => Class::NotHandled.into(),
+        _ => last.map_or(Class::MaybeHandled.into(), error),
     }
 }
 
 fn no_answer(failure: NoAnswer<()>, last: Option<&(dyn Error + 'static)>) -> Failed {
-    // Doubt comes first, because a dependency reports a permanent failure as one without an effect.
     let class = match last.map(|last| error(last).class) {
-        _ if failure.maybe_handled => Class::MaybeHandled,
         Some(Class::Permanent) => Class::Permanent,
         _ => Class::NotHandled,
     };

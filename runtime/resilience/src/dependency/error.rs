@@ -14,6 +14,8 @@ pub struct NoAnswer<E> {
     /// Whether the request may have taken effect. If false, each attempt was either not handled or
     /// rejected as [`Permanent`](crate::retry::Class::Permanent). The receiver may have run code
     /// before such a rejection, so it must check a request before it causes an effect.
+    ///
+    /// Inside a [hedge](crate::hedge::Hedge::run), it also covers the hedge's failed attempts.
     pub maybe_handled: bool,
     /// The error of the last attempt, or `None` if that attempt did not return or none was made.
     pub error: Option<E>,
@@ -91,6 +93,9 @@ impl<E: fmt::Display> fmt::Display for NoAnswer<E> {
 
 impl<E: Error + 'static> Error for NoAnswer<E> {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
+        if self.maybe_handled {
+            crate::doubt::report();
+        }
         self.error.as_ref().map(|error| error as _)
     }
 }

@@ -71,6 +71,10 @@ impl<E: fmt::Display> fmt::Display for RetryError<E> {
 
 impl<E: Error + 'static> Error for RetryError<E> {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
+        // The classes of the earlier attempts are not recorded, so any of them may have run.
+        if self.attempts > 1 || self.reason == GiveUp::NotIdempotent {
+            crate::doubt::report();
+        }
         self.last.as_ref().map(|error| error as _)
     }
 }

@@ -1,12 +1,12 @@
 //! Maps failed requests to HTTP and gRPC error responses.
 
-use std::{error::Error, fmt, sync::Arc};
+use std::{error::Error, fmt};
 
 use ::http::{
     HeaderValue, Response, StatusCode,
     header::{CONTENT_TYPE, RETRY_AFTER},
 };
-use treewarden_resilience::{dependency::NoAnswer, retry::RetryError};
+use treewarden_resilience::doubt;
 
 use crate::{AskError, PushError, RouteError, RoutedAskError, TellError};
 
@@ -103,7 +103,7 @@ impl Refusal {
 
         // The source of a retried call is only its last attempt, and an earlier one may have run.
         match error.source().map_or(Self::Failed, Self::of) {
-            refusal if refusal.asks_for_retry() && is_in_doubt(error) => Self::Gone,
+            refusal if refusal.asks_for_retry() && doubt::is_in_chain(error) => Self::Gone,
             refusal => refusal,
         }
     }
@@ -133,27 +133,6 @@ impl Refusal {
         }
         response
     }
-}
-
-/// Returns whether `error` is that of a retried ask of which an earlier attempt may have been handled.
-fn is_in_doubt(error: &(dyn Error + 'static)) -> bool {
-    // The chain of an `Arc` skips the error that it contains.
-    if let Some(shared) = error.downcast_ref::<Arc<dyn Error + Send + Sync>>() {
-        return is_in_doubt(&**shared);
-    }
-
-    // A downcast needs the exact type.
-    call_is_in_doubt::<AskError>(error)
-        || call_is_in_doubt::<RoutedAskError>(error)
-        || call_is_in_doubt::<Arc<dyn Error + Send + Sync>>(error)
-}
-
-fn call_is_in_doubt<E: Error + 'static>(error: &(dyn Error + 'static)) -> bool {
-    if let Some(no_answer) = error.downcast_ref::<NoAnswer<E>>() {
-        return no_answer.maybe_handled;
-    }
-    let gave_up = error.downcast_ref::<RetryError<E>>();
-    gave_up.is_some_and(|gave_up| gave_up.attempts > 1)
 }
 
 impl From<AskError> for Refusal {
