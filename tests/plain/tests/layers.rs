@@ -1,6 +1,7 @@
 //! Tests the resilience policies behind requests: their deadlines, and the tower layers.
 
 use std::convert::Infallible;
+use std::error::Error;
 use std::future::{pending, poll_fn, ready};
 use std::io;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -15,17 +16,18 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use tower_layer::Layer;
 use tower_service::Service;
+use treewarden::classify;
 use treewarden::http::RequestLayer;
 use treewarden::layers::{AdmissionLayer, DependencyLayer, Rejection};
 use treewarden::prelude::*;
 use treewarden::resilience::Dice;
-use treewarden::resilience::breaker::{BreakerConfig, State};
+use treewarden::resilience::breaker::{BreakerConfig, CallError, State};
 use treewarden::resilience::bulkhead::BulkheadConfig;
 use treewarden::resilience::dependency::{Dependency, DependencyConfig, Reason};
 use treewarden::resilience::keyed::KeyedConfig;
 use treewarden::resilience::limiter::{Algorithm, LimiterConfig};
 use treewarden::resilience::rate::RateConfig;
-use treewarden::resilience::retry::{Attempt, Class, Idempotency, RetryConfig};
+use treewarden::resilience::retry::{Attempt, Class, GiveUp, Idempotency, RetryConfig, RetryError};
 use treewarden::runtime::{Criticality, MessageContext};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -305,7 +307,7 @@ async fn tenant_above_its_rate_gets_429_with_the_true_delay() {
     let grpc = get(&[("tenant", "ann"), ("content-type", "application/grpc")]).await;
     let status = tonic::Status::from_header_map(grpc.headers()).unwrap();
     assert_eq!(status.code(), tonic::Code::ResourceExhausted);
-    let failed = treewarden::classify::grpc(&status);
+    let failed = classify::grpc(&status);
     assert_eq!(failed, Class::NotHandled.after(7500 * MILLI));
 
     sleep(7500 * MILLI).await;
@@ -392,7 +394,7 @@ async fn ask_that_expires_at_a_short_deadline_does_not_open_the_breaker() {
             tokio::time::sleep_until(deadline).await;
             Err::<(), _>(AskError::Expired)
         };
-        let call = dependency.run(Idempotency::No, treewarden::classify::ask, expire);
+        let call = dependency.run(Idempotency::No, classify::ask, expire);
         let impatient = MessageContext::new().with_deadline(deadline);
         assert!(!impatient.scope(call).await.unwrap_err().maybe_handled);
     }
@@ -448,10 +450,7 @@ async fn permanent_error_of_a_client_stays_permanent_outside_its_layer() {
     let upstream = Handler(move |_| async move { Err::<Response<()>, _>(too_large) });
     let client = DependencyLayer::http(dependency()).layer(upstream);
     let failure = send(client, request(&[])).await.unwrap_err();
-    assert_eq!(
-        treewarden::classify::error(&failure).class,
-        Class::Permanent
-    );
+    assert_eq!(classify::error(&failure).class, Class::Permanent);
 }
 
 #[tokio::test(start_paused = true)]
@@ -505,7 +504,7 @@ async fn refused_retry_after_a_timeout_does_not_invite_another_one() {
         };
 
         let dependency = dependency();
-        let call = dependency.run(Idempotency::Natural, treewarden::classify::ask, attempt);
+        let call = dependency.run(Idempotency::Natural, classify::ask, attempt);
         let no_answer = call.await.unwrap_err();
         assert_eq!(no_answer.error, Some(AskError::Refused));
         assert_eq!(respond(no_answer.clone().into()).await, expected);
@@ -515,7 +514,85 @@ async fn refused_retry_after_a_timeout_does_not_invite_another_one() {
 
         let retry = RetryConfig::default().attempts_max(attempts);
         let retry = retry.build().unwrap();
-        let call = retry.run(Idempotency::Natural, treewarden::classify::ask, attempt);
+        let call = retry.run(Idempotency::Natural, classify::ask, attempt);
         assert_eq!(respond(call.await.unwrap_err().into()).await, expected);
+    }
+}
+
+/// Returns the class of an error, and the response to a handler that fails with it.
+async fn class_and_response(error: Box<dyn Error + Send + Sync>) -> (Class, String) {
+    let class = classify::error(&*error).class;
+    let mut error = Some(error);
+    let handler = Handler(move |_| ready(Err::<Response<()>, _>(error.take().unwrap())));
+    let response = send(RequestLayer::new().layer(handler), request(&[])).await;
+    (class, summary(&response.unwrap()))
+}
+
+#[tokio::test(start_paused = true)]
+async fn possible_effect_of_a_call_is_found_with_any_error_type() {
+    let dependency = dependency();
+    let refused = || ready(Err::<(), _>(AskError::Refused));
+    let call = dependency.run_once(classify::ask, |_| refused());
+    let no_effect = call.await.unwrap_err();
+
+    for (attempts, reason, class, response) in [
+        (2, GiveUp::AttemptsExhausted, Class::MaybeHandled, "502"),
+        (1, GiveUp::NotIdempotent, Class::MaybeHandled, "502"),
+        (1, GiveUp::Deadline, Class::NotHandled, "503 after 1"),
+    ] {
+        let wrapped = CallError::Failed(AskError::Refused);
+        let mut no_answer = no_effect.with_error(Some(wrapped.clone()));
+        no_answer.maybe_handled = class == Class::MaybeHandled;
+        let gave_up = RetryError {
+            reason,
+            attempts,
+            last: Some(no_effect.clone()),
+        };
+
+        // The source is the error of the last attempt, whether or not there is doubt.
+        assert_eq!(no_answer.source().unwrap().downcast_ref(), Some(&wrapped));
+        assert_eq!(gave_up.source().unwrap().downcast_ref(), Some(&no_effect));
+
+        // The chains of the last two skip the error that they contain.
+        let errors: [Box<dyn Error + Send + Sync>; 5] = [
+            gave_up.clone().into(),
+            no_answer.clone().into(),
+            CallError::Failed(no_answer.clone()).into(),
+            Arc::new(gave_up).into(),
+            io::Error::other(no_answer).into(),
+        ];
+        for error in errors {
+            let name = format!("{error:?}");
+            let found = class_and_response(error).await;
+            assert_eq!(found, (class, response.into()), "{name}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn rejected_retry_of_a_write_does_not_hide_its_possible_effect() {
+    // An error is represented by its `maybe_handled`.
+    for (method, statuses, expected) in [
+        (Method::POST, [504, 409], Err(true)),
+        (Method::PUT, [504, 412], Err(true)),
+        (Method::DELETE, [504, 404], Err(true)),
+        (Method::POST, [429, 409], Ok(409)),
+        (Method::POST, [504, 500], Ok(500)),
+        (Method::GET, [504, 404], Ok(404)),
+    ] {
+        let attempts = Arc::new(AtomicU32::new(0));
+        let upstream = Handler(move |_| {
+            let is_retry = attempts.fetch_add(1, Ordering::Relaxed) > 0;
+            ready(response(statuses[usize::from(is_retry)]))
+        });
+        let mut request = request(&[("idempotency-key", "7")]);
+        *request.method_mut() = method.clone();
+
+        let client = DependencyLayer::http(dependency()).layer(upstream);
+        let outcome = match send(client, request).await {
+            Ok(response) => Ok(response.status().as_u16()),
+            Err(failure) => Err(failure.maybe_handled),
+        };
+        assert_eq!(outcome, expected, "{method} {statuses:?}");
     }
 }

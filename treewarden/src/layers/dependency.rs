@@ -26,7 +26,8 @@ use crate::classify;
 /// client are classified by [`classify::error`].
 ///
 /// A response that says that nothing was done, such as a 429, is replaced by an error if an earlier
-/// attempt may have had an effect.
+/// attempt may have had an effect. So is a permanent rejection, such as a 404, 409 or 412, unless the
+/// request is [read-only](Protocol::is_read_only): the earlier attempt may have caused it.
 #[derive(Clone, Debug)]
 pub struct DependencyLayer<P> {
     dependency: Dependency,
@@ -148,6 +149,7 @@ where
         Box::pin(async move {
             let dependency = &layer.dependency;
             let protocol = &layer.protocol;
+            let is_read_only = protocol.is_read_only(&request);
             let outcome = match P::COPY {
                 Some(copy) => {
                     let idempotency = protocol.idempotency(&request);
@@ -166,9 +168,8 @@ where
                 Err(failure) => failure,
             };
             match failure.error.take() {
-                // The response says that nothing was done, which is true only of the last attempt.
                 Some(Fault::Response(_, last))
-                    if failure.maybe_handled && last.class == Class::NotHandled =>
+                    if failure.maybe_handled && denies_effect(last.class, is_read_only) =>
                 {
                     Err(protocol.error(failure.with_error(None)))
                 }
@@ -177,6 +178,16 @@ where
                 None => Err(protocol.error(failure.with_error(None))),
             }
         })
+    }
+}
+
+/// Returns whether a caller would conclude from a response of this class that its request has not
+/// taken effect. That is known only of the last attempt.
+fn denies_effect(class: Class, is_read_only: bool) -> bool {
+    match class {
+        Class::NotHandled => true,
+        Class::Permanent => !is_read_only,
+        Class::MaybeHandled => false,
     }
 }
 

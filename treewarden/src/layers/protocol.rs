@@ -23,6 +23,12 @@ pub trait Protocol<Request, Response>: Clone + Send + Sync + 'static {
         Idempotency::No
     }
 
+    /// Returns whether the request changes nothing. The rejection of its retry is then returned as a
+    /// response, even if an earlier attempt may have been handled.
+    fn is_read_only(&self, _request: &Request) -> bool {
+        false
+    }
+
     /// Changes the request of an attempt. The current message context has the attempt's deadline.
     fn prepare(&self, _request: &mut Request) {}
 
@@ -72,6 +78,10 @@ impl<B: Clone, R> Protocol<http::Request<B>, http::Response<R>> for Http {
         } else {
             Idempotency::No
         }
+    }
+
+    fn is_read_only(&self, request: &http::Request<B>) -> bool {
+        request.method().is_safe()
     }
 
     fn prepare(&self, request: &mut http::Request<B>) {
