@@ -295,12 +295,17 @@ impl Machine {
             self.send(addr, Some(helper), &request, Extras::default());
         }
 
-        // Confirming a suspicion needs no stream, because the first accuser has tried one.
-        let alive = self
+        // Confirming a suspicion needs no stream, because the first accuser has tried one. But a
+        // suspect that no datagram reaches learns of the suspicion only over a stream.
+        let needs_stream = self
             .table
             .get(slot)
-            .is_some_and(|member| member.state() == State::Alive);
-        if self.config.stream_fallback && alive {
+            .is_some_and(|member| match member.state() {
+                State::Alive => true,
+                State::Suspect => member.answers_by_stream_alone,
+                State::Unreachable | State::Down(_) => false,
+            });
+        if self.config.stream_fallback && needs_stream {
             self.call(slot, seq, window);
         }
     }

@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use super::gossip::Extras;
 use super::{Life, Machine};
+use crate::swim::claim::{State, Update};
 use crate::swim::event::StreamCall;
 use crate::swim::identity::NodeId;
 use crate::swim::table::RowIndex;
@@ -65,6 +66,21 @@ impl Machine {
             said: Vec::new(),
         });
         self.receive(from, &received);
+
+        // The refutation returns on the stream that brought the accusation, because gossip uses
+        // datagrams, which may all be lost. An old accusation shows that its sender has missed it.
+        let accuses_me = |update: &Update| {
+            let is_about_me = update.name == self.id.name && update.boot == self.id.boot;
+            is_about_me && matches!(update.claim.state(), State::Suspect | State::Unreachable)
+        };
+        if self.takes_part() && received.packet.updates.iter().any(accuses_me) {
+            let extras = Extras {
+                own_record: true,
+                ..Extras::default()
+            };
+            self.send(from, None, &Body::Gossip, extras);
+        }
+
         self.speaker = None;
         let conversation = self.conversation.take();
         Ok(conversation.map_or_else(Vec::new, |conversation| conversation.said))
