@@ -28,6 +28,8 @@ struct Cluster {
     cut_off: Vec<usize>,
     /// These members neither run nor receive packets.
     stopped: Vec<usize>,
+    /// This member sends and receives no datagrams. Only its streams are simulated.
+    stream_only: Option<usize>,
     /// The configuration of new members, if it is not `Config::lan`.
     config: Option<Config>,
     /// The role of the members that vote, if not all do.
@@ -108,15 +110,42 @@ impl Cluster {
                 machine.rejoin(now, boot).unwrap();
             }
         }
-        while machine.poll_call().is_some() {}
+        while let Some(call) = self.machines[index].poll_call() {
+            let to = usize::from(call.to.port());
+            if self.is_stream_only(index, to) && self.reaches(index, to) {
+                self.converse(index, to, call.packet);
+            }
+        }
 
         while let Some(packet) = self.machines[index].poll_transmit() {
             let to = usize::from(packet.to.port());
-            let is_same_side = self.cut_off.contains(&index) == self.cut_off.contains(&to);
-            if is_same_side && !self.stopped.contains(&to) {
+            if !self.is_stream_only(index, to) && self.reaches(index, to) {
                 let handled = self.machines[to].handle_packet(now, addr(index), &packet.bytes);
                 handled.unwrap();
             }
+        }
+    }
+
+    fn reaches(&self, from: usize, to: usize) -> bool {
+        let is_same_side = self.cut_off.contains(&from) == self.cut_off.contains(&to);
+        is_same_side && !self.stopped.contains(&to)
+    }
+
+    fn is_stream_only(&self, from: usize, to: usize) -> bool {
+        self.stream_only == Some(from) || self.stream_only == Some(to)
+    }
+
+    /// Runs a stream until one end has nothing to send.
+    fn converse(&mut self, mut from: usize, mut to: usize, first: Vec<u8>) {
+        let mut packets = vec![first];
+        while !packets.is_empty() {
+            let receiver = &mut self.machines[to];
+            let respond = |packet: Vec<u8>| {
+                let responses = receiver.handle_stream(self.now, addr(from), &packet);
+                responses.unwrap()
+            };
+            packets = packets.into_iter().flat_map(respond).collect();
+            std::mem::swap(&mut from, &mut to);
         }
     }
 
@@ -376,6 +405,48 @@ fn member_stays_in_touch_when_a_minority_crashes() {
         cluster.stopped = vec![5, 6, 7, 8];
         assert!(cluster.stays_in_touch(0, 15), "delay {delay}");
     }
+}
+
+#[test]
+fn only_the_majority_of_a_split_stays_in_touch() {
+    for (minority, members) in [(2, 5), (5, 11), (5, 20), (10, 30)] {
+        let mut cluster = Cluster::of(members);
+        let check = |cluster: &mut Cluster| {
+            cluster.run(CONTACT / 6);
+            [0, minority].map(|index| cluster.machines[index].is_in_touch(cluster.now, CONTACT))
+        };
+        check(&mut cluster);
+        check(&mut cluster);
+
+        // The responses from before the split are valid for one period.
+        cluster.cut_off = (0..minority).collect();
+        for _ in 0..6 {
+            assert!(check(&mut cluster)[1], "{minority} of {members}");
+        }
+        for _ in 0..160 {
+            let in_touch = check(&mut cluster);
+            assert_eq!(in_touch, [false, true], "{minority} of {members}");
+        }
+        assert_eq!(cluster.seen_by(minority, 0), DOWN_BY_POLICY);
+    }
+}
+
+#[test]
+fn member_without_datagrams_refutes_after_a_pause() {
+    let mut downed = Vec::new();
+    for delay in 0..30 {
+        let mut cluster = Cluster::of(9);
+        cluster.stream_only = Some(0);
+        cluster.run(20 * SECOND + SECOND / 3 * delay);
+        cluster.stopped = vec![0];
+        cluster.run(2 * SECOND);
+        cluster.stopped.clear();
+        cluster.run(30 * SECOND);
+        if cluster.seen_by(1, 0) != State::Alive {
+            downed.push(delay);
+        }
+    }
+    assert_eq!(downed, [0; 0]);
 }
 
 #[test]

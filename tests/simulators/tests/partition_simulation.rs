@@ -239,7 +239,6 @@ fn sides_that_have_declared_each_other_down_merge_again() {
     }
 }
 
-/// The five members that move are enough for each other's `is_in_touch`.
 #[test]
 fn group_that_moves_to_the_losing_side_does_not_revive_it() {
     let mut world = formed_under(keep_majority, 21, 1);

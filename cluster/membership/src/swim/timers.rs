@@ -36,16 +36,19 @@ pub(super) enum Timer {
     Policy,
     /// Next pings that confirm the majority for a member that wants to rejoin.
     Majority,
+    /// Next pings for the contact check.
+    RollCall,
     /// End of leaving.
     Leave,
 }
 
-const TIMERS: [Timer; 6] = [
+const TIMERS: [Timer; 7] = [
     Timer::Probe,
     Timer::Gossip,
     Timer::Contact,
     Timer::Policy,
     Timer::Majority,
+    Timer::RollCall,
     Timer::Leave,
 ];
 

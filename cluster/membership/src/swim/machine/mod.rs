@@ -11,8 +11,11 @@ mod merge;
 mod notices;
 mod probing;
 mod quorum_contact;
+#[cfg(test)]
+mod quorum_contact_tests;
 mod receive;
 mod rejoin;
+mod roll_call;
 mod streams;
 mod succession;
 mod sync;
@@ -43,6 +46,7 @@ use contact::Contacts;
 use probing::{Probes, Relay};
 use quorum_contact::{FormerView, Pause, Questions};
 use rejoin::{Downed, Lives};
+use roll_call::RollCall;
 use streams::Conversation;
 use sync::AntiEntropy;
 use verdicts::Lease;
@@ -92,6 +96,7 @@ pub struct Machine {
     unreachable_changed_at: Duration,
     lease: Lease,
     questions: Questions,
+    roll_call: RollCall,
     former_view: FormerView,
 
     transmits: VecDeque<Transmit>,
@@ -165,6 +170,7 @@ impl Machine {
             unreachable_changed_at: now,
             lease: Lease::default(),
             questions: Questions::default(),
+            roll_call: RollCall::default(),
             former_view: FormerView::default(),
             transmits: VecDeque::new(),
             calls: VecDeque::new(),
@@ -269,6 +275,7 @@ impl Machine {
                 Due::Timer(Timer::Contact) => self.contact(),
                 Due::Timer(Timer::Policy) => self.ask_policy(),
                 Due::Timer(Timer::Majority) => self.ping_for_majority(),
+                Due::Timer(Timer::RollCall) => self.continue_roll_call(),
                 Due::Timer(Timer::Leave) => self.complete_leave(),
                 Due::Suspicion(slot) => self.end_suspicion(slot),
             }

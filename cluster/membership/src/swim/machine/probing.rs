@@ -176,7 +176,7 @@ impl Machine {
             return;
         };
         let seq = self.next_seq();
-        self.questions.note(seq, self.now);
+        self.questions.note(seq, self.now, self.table.len());
         self.probes.current = Some(Probe {
             slot,
             target,

@@ -5,11 +5,15 @@
 //! minority side of a partition. A component that must not run in isolation needs the reverse
 //! check: have enough other members responded recently? A response is dated from when its ping was
 //! sent, so neither a one-way link nor a packet that waited in a buffer counts as contact.
+//!
+//! The check needs a majority at every cluster size. A minority with many members also detects the
+//! partition through its suspicions, but that can take longer than the failover on the other side.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use super::gossip::Extras;
+use super::roll_call::BATCH_LEAST;
 use super::{Life, Machine};
 use crate::partition::Peer;
 use crate::swim::claim::{Claim, State};
@@ -18,33 +22,30 @@ use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
 
-/// Responses from this many members suffice in a cluster of any size. A side that has this many
-/// members detects a partition through its suspicions.
-const ENOUGH: usize = 4;
-/// The maximum number of sent pings that are remembered.
-const QUESTIONS_MAX: usize = 256;
-/// The number of members that are pinged if responses are missing. In a cluster that needs a
-/// majority, these are all the others, so that a crashed minority cannot take up the attempts.
-const ASKED_AT_ONCE: usize = 2 * ENOUGH;
+/// The number of sent pings that are remembered in a cluster of any size.
+const QUESTIONS_LEAST: usize = 256;
+/// The number of further pings that are remembered for each known member. Roll calls send at most
+/// that many in half of a contact period.
+const QUESTIONS_FOR_EACH_MEMBER: usize = 4;
+/// The number of calls in which a confirmation can ping all members.
+const CONFIRMATION_BATCHES: usize = 8;
 
-/// The pings that may still be answered, and when they were sent.
+/// The pings that may still be answered, and when they were sent. Their sequence numbers increase.
 #[derive(Debug, Default)]
 pub(super) struct Questions(VecDeque<(u64, Duration)>);
 
 impl Questions {
-    pub(super) fn note(&mut self, seq: u64, now: Duration) {
-        if self.0.len() == QUESTIONS_MAX {
+    /// Records a ping. `members` is the number of known members.
+    pub(super) fn note(&mut self, seq: u64, now: Duration, members: usize) {
+        while self.0.len() >= QUESTIONS_LEAST + QUESTIONS_FOR_EACH_MEMBER * members {
             self.0.pop_front();
         }
         self.0.push_back((seq, now));
     }
 
     fn asked_at(&self, seq: u64) -> Option<Duration> {
-        self.0
-            .iter()
-            .rev()
-            .find(|(other, _)| *other == seq)
-            .map(|(_, at)| *at)
+        let found = self.0.binary_search_by_key(&seq, |(other, _)| *other);
+        found.ok().map(|index| self.0[index].1)
     }
 }
 
@@ -90,6 +91,21 @@ impl Machine {
         self.now.saturating_sub(span).max(resumed)
     }
 
+    /// Returns the number of members of which a majority must respond, including this one.
+    pub(super) fn cluster_size(&self) -> usize {
+        (self.live_count() + self.unreachable_count()).max(self.former_view.size)
+    }
+
+    /// Returns the live members that have responded to no ping that was sent at `since` or later.
+    pub(super) fn silent_since(&self, since: Duration) -> Vec<RowIndex> {
+        let is_silent = |slot: &RowIndex| {
+            let member = self.table.get(*slot);
+            member.is_some_and(|member| member.answered_at < Some(since.into()))
+        };
+        let live = self.table.group(Group::Live).iter().copied();
+        live.filter(is_silent).collect()
+    }
+
     /// Returns whether the view is provisional, because it may be only a small part of the cluster.
     pub(super) fn knows_too_few(&self) -> bool {
         self.table.len() == 0 || self.live_count() * 2 <= self.former_view.size
@@ -110,64 +126,38 @@ impl Machine {
     ///
     /// A member counts if it has responded to a ping that was sent within `within`, or has become
     /// known within that period. A member that has gone down since its response counts as part of
-    /// the cluster for that time. Four are always enough. In a cluster of two, where neither member
-    /// has a majority, the result is always `true`. After a rejoin, the size of the previous view
-    /// also applies, until more than half that many members are known again, or a member that has
-    /// kept its boot since then has the same view as this one. The member of a working cluster
-    /// through which this one rejoined is such a member.
+    /// the cluster for that time. In a cluster of two, where neither member has a majority, the
+    /// result is always `true`. After a rejoin, the size of the previous view also applies, until
+    /// more than half that many members are known again, or a member that has kept its boot since
+    /// then has the same view as this one. The member of a working cluster through which this one
+    /// rejoined is such a member.
     ///
     /// A pause of this process that is longer than `within` voids all earlier responses. A shorter
     /// pause does not count toward their age.
     ///
     /// This method sends pings when the responses are about to become too old. Call it several
-    /// times in each period of `within`.
+    /// times in each period of `within`. In a healthy cluster, it pings about half of the members
+    /// twice in each period.
     pub fn is_in_touch(&mut self, now: Duration, within: Duration) -> bool {
         self.observe(now);
         if !matches!(self.life, Life::Up) {
             return false;
         }
 
-        let live = self.table.group(Group::Live).to_vec();
-
-        // The table does not include this member, which is why 1 is added.
-        let cluster_size = 1 + live.len() + self.table.group(Group::Unreachable).len();
-        let cluster_size = cluster_size.max(self.former_view.size);
+        let cluster_size = self.cluster_size();
         if cluster_size <= 2 {
             return true;
         }
-
-        // With this member itself, `cluster_size / 2` others are a majority.
-        let needed = (cluster_size / 2).min(ENOUGH);
-        let answered_since = |slot: &RowIndex, since: Duration| {
-            let member = self.table.get(*slot);
-            member.is_some_and(|member| member.answered_at >= Some(since.into()))
-        };
-        let period_start = self.start_of(within, within);
-        let period_middle = self.start_of(within / 2, within);
+        self.start_roll_call(within);
 
         // A member that has just become known has had no time to respond.
-        let is_new = |slot: &RowIndex| {
+        let period_start = self.start_of(within, within);
+        let is_overdue = |slot: &RowIndex| {
             let member = self.table.get(*slot);
-            member.is_some_and(|member| member.known_since >= period_start.into())
+            member.is_some_and(|member| member.known_since < period_start.into())
         };
-        let count =
-            |counts: &dyn Fn(&RowIndex) -> bool| live.iter().filter(|slot| counts(slot)).count();
-        let answered_lately = count(&|slot| answered_since(slot, period_middle));
-        let in_contact = count(&|slot| answered_since(slot, period_start) || is_new(slot));
-
-        // Pings go out after half of the period, so that their responses arrive before it ends.
-        if answered_lately < needed {
-            let mut silent: Vec<RowIndex> = live
-                .iter()
-                .copied()
-                .filter(|slot| !answered_since(slot, period_middle))
-                .collect();
-            self.rng.shuffle(&mut silent);
-            silent.truncate(ASKED_AT_ONCE);
-            for slot in silent {
-                self.ping(slot);
-            }
-        }
+        let silent = self.silent_since(period_start);
+        let overdue = silent.into_iter().filter(is_overdue).count();
 
         // A response stays valid for its period when its member fails or leaves. The pings above have
         // only just gone to the members that take its place.
@@ -179,10 +169,9 @@ impl Machine {
                 .filter(|member| has_answered(member.answered_at))
                 .count()
         };
-        let in_contact = in_contact + responses_of(Group::Unreachable);
+        let present = self.live_count() - overdue + responses_of(Group::Unreachable);
         let departed = responses_of(Group::Down);
-        let needed_with_departed = ((cluster_size + departed) / 2).min(ENOUGH);
-        in_contact >= needed || in_contact + departed >= needed_with_departed
+        (present + departed) * 2 > cluster_size + departed
     }
 
     /// Returns whether a majority and `witness` have all responded to pings that were sent within
@@ -214,15 +203,16 @@ impl Machine {
             .filter(|slot| !has_answered(slot))
             .collect();
 
-        let cluster_size = 1 + live.len() + self.table.group(Group::Unreachable).len();
-        let needed = (cluster_size.max(self.former_view.size) / 2).min(ENOUGH);
+        // With this member itself, half of the cluster size is a majority.
+        let needed = self.cluster_size() / 2;
+        let batch_size = live.len().div_ceil(CONFIRMATION_BATCHES).max(BATCH_LEAST);
         let missing = needed.saturating_sub(live.len() - silent.len());
         let witness = witness.map(|id| self.table.find_boot(id));
         let lacks_witness =
             witness.is_some_and(|slot| !slot.is_some_and(|slot| has_answered(&slot)));
 
         self.rng.shuffle(&mut silent);
-        silent.truncate(if missing > 0 { ASKED_AT_ONCE } else { 0 });
+        silent.truncate(if missing > 0 { batch_size } else { 0 });
         silent.extend(witness.flatten().filter(|_| lacks_witness));
         for slot in silent {
             self.ping(slot);
@@ -296,7 +286,7 @@ impl Machine {
         let needs_stream = member.answers_by_stream_alone;
 
         let seq = self.next_seq();
-        self.questions.note(seq, self.now);
+        self.questions.note(seq, self.now, self.table.len());
         self.send(addr, Some(slot), &Body::Ping { seq }, Extras::default());
         if needs_stream {
             self.call(slot, seq, self.config.probe_timeout);

@@ -39,7 +39,7 @@ use crate::partition::{Peer, Verdict};
 use crate::swim::claim::{Claim, DownReason, Update};
 use crate::swim::event::Event;
 use crate::swim::identity::{BootUid, NodeId, NodeName};
-use crate::swim::table::{Group, Member, RowIndex};
+use crate::swim::table::{Member, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::{Body, Header, Phase, Received, Standing};
 
@@ -379,13 +379,7 @@ impl Machine {
 
     /// Returns the live members that have responded to no ping that was sent within `span`.
     fn silent_for(&self, span: Duration) -> Vec<RowIndex> {
-        let since = Some(self.start_of(span, span).into());
-        let is_silent = |slot: &RowIndex| {
-            let member = self.table.get(*slot);
-            member.is_some_and(|member| member.answered_at < since)
-        };
-        let live = self.table.group(Group::Live).iter().copied();
-        live.filter(is_silent).collect()
+        self.silent_since(self.start_of(span, span))
     }
 
     /// Returns whether the live members other than `silent` are enough for a sponsor.
