@@ -10,24 +10,11 @@ use treewarden_runtime::host::HostHandle;
 /// always has a task. It must not use up the time of the actors that wait for its successor.
 const TASK_TIME: Duration = Duration::from_secs(2);
 
-/// An actor with tasks that handles no message for this time is stalled. It is less than
-/// [`TASK_TIME`], so that the actor still handles the results of the tasks that then end.
-const STALL_TIME: Duration = Duration::from_secs(1);
-
 /// The state of one actor in its handover.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct TaskWait {
     /// When the actor first had no work but its tasks.
     began_at: Option<Instant>,
-    progress: Option<Progress>,
-    has_stalled: bool,
-}
-
-/// A number of handled messages, and when it was first seen.
-#[derive(Clone, Copy)]
-struct Progress {
-    handled: u64,
-    since: Instant,
 }
 
 impl TaskWait {
@@ -48,19 +35,6 @@ impl TaskWait {
 
     pub(crate) fn has_begun(&self) -> bool {
         self.began_at.is_some()
-    }
-
-    /// Returns whether the actor has had tasks, but no progress for [`STALL_TIME`].
-    ///
-    /// The result stays `true`, or each further task of a backlog would wait for that time again.
-    pub(crate) fn has_stalled(&mut self, host: &HostHandle) -> bool {
-        let handled = host.handled();
-        let unchanged = self.progress.filter(|last| last.handled == handled);
-        let since = unchanged.map_or_else(Instant::now, |last| last.since);
-        self.progress = Some(Progress { handled, since });
-
-        self.has_stalled = self.has_stalled || (since.elapsed() >= STALL_TIME && has_tasks(host));
-        self.has_stalled
     }
 }
 

@@ -6,9 +6,6 @@
 //! 2. Its ingress actor drains, which includes the calls that other nodes have accepted.
 //! 3. Each actor stops when its mailbox and its stash are empty, and its asks are answered. The next
 //!    holder can then start that key.
-//!
-//! A task of an actor can ask a key whose own task asks that actor. Neither key would then get its
-//! successor. The asks of this node therefore wait here for the old actor, and fail if it stalls.
 
 use std::{
     convert::Infallible,
@@ -20,10 +17,7 @@ use std::{
     time::Duration,
 };
 
-use tokio::{
-    sync::oneshot,
-    time::{Instant, sleep},
-};
+use tokio::time::{Instant, sleep};
 use treewarden_base::{sync::MutexExt, task};
 use treewarden_cluster::{
     internal::{KeyedCall, bucket_name},
@@ -59,28 +53,13 @@ pub(super) struct Bucket<M: RemoteMessage> {
     pub(super) actors: Arc<Actors<M>>,
     ingress: ActorRef<KeyedCall<M>>,
     is_closed: AtomicBool,
-    /// The keys for which successors and local asks wait. It is `None` when the bucket has ended.
+    /// The keys for which successors wait. It is `None` when the bucket has ended.
     awaited: Mutex<Option<Vec<AwaitedStop>>>,
 }
 
 struct AwaitedStop {
     key: String,
-    waiter: Waiter,
-}
-
-enum Waiter {
-    Successor(Reply<()>),
-    /// An ask of this node. It gets `false` if the actor stalls.
-    Ask(oneshot::Sender<bool>),
-}
-
-impl Waiter {
-    fn release(self, has_stopped: bool) {
-        match self {
-            Self::Successor(stopped) => stopped.send(()),
-            Self::Ask(ask) => _ = ask.send(has_stopped),
-        }
-    }
+    stopped: Reply<()>,
 }
 
 impl<M: RemoteMessage> Bucket<M> {
@@ -179,8 +158,8 @@ impl<M: RemoteMessage> Bucket<M> {
         }
 
         let awaited = self.awaited.locked().take();
-        for AwaitedStop { waiter, .. } in awaited.into_iter().flatten() {
-            waiter.release(true);
+        for AwaitedStop { stopped, .. } in awaited.into_iter().flatten() {
+            stopped.send(());
         }
     }
 
@@ -212,10 +191,7 @@ impl<M: RemoteMessage> Bucket<M> {
     pub(super) fn report_stop(&self, key: String, stopped: Reply<()>) {
         let mut awaited = self.awaited.locked();
         match &mut *awaited {
-            Some(awaited) => awaited.push(AwaitedStop {
-                key,
-                waiter: Waiter::Successor(stopped),
-            }),
+            Some(awaited) => awaited.push(AwaitedStop { key, stopped }),
             None => {
                 drop(awaited);
                 stopped.send(());
@@ -223,32 +199,14 @@ impl<M: RemoteMessage> Bucket<M> {
         }
     }
 
-    /// Returns the receiver of a [`Waiter::Ask`], if this bucket is handing over the key's actor.
-    pub(super) fn old_actor_stop(&self, key: &str) -> Option<oneshot::Receiver<bool>> {
-        let may_have_actor = !self.ingress.is_gone() || self.actors.contains(key);
-        if !self.is_closed.load(Ordering::Relaxed) || !may_have_actor {
-            return None;
-        }
-
-        let (ask, stop) = oneshot::channel();
-        self.awaited.locked().as_mut()?.push(AwaitedStop {
-            key: key.to_owned(),
-            waiter: Waiter::Ask(ask),
-        });
-        Some(stop)
-    }
-
     fn report_stops(&self) {
-        let is_due = |AwaitedStop { key, waiter }: &mut AwaitedStop| {
-            let is_ask = matches!(waiter, Waiter::Ask(_));
-            !self.actors.contains(key) || (is_ask && self.actors.has_stalled(key))
-        };
-        let due: Vec<_> = match &mut *self.awaited.locked() {
-            Some(awaited) => awaited.extract_if(.., is_due).collect(),
+        let has_stopped = |stop: &mut AwaitedStop| !self.actors.contains(&stop.key);
+        let stops: Vec<_> = match &mut *self.awaited.locked() {
+            Some(awaited) => awaited.extract_if(.., has_stopped).collect(),
             None => Vec::new(),
         };
-        for AwaitedStop { key, waiter } in due {
-            waiter.release(!self.actors.contains(&key));
+        for AwaitedStop { stopped, .. } in stops {
+            stopped.send(());
         }
     }
 }

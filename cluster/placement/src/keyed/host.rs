@@ -111,11 +111,6 @@ pub(super) async fn serve<M: RemoteMessage>(
     };
     node.groups().hint_own_key(name, Arc::new(is_own_key));
 
-    let weak = Arc::downgrade(&host);
-    let old_actor_stop = move |key: &str| weak.upgrade()?.bucket_of(key)?.old_actor_stop(key);
-    node.groups()
-        .hint_old_actor_stop(name, Arc::new(old_actor_stop));
-
     // The name of a bucket may still be visible at its previous holder.
     let _name_precedence = node
         .groups()

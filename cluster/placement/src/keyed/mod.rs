@@ -60,9 +60,8 @@ const NAME_BYTES_MAX: usize = 128;
 ///   handles the results of its tasks for up to 2 seconds. Its successor starts after it has stopped.
 ///   If no other node can take the keys, the calls of the stopping node fail with `NoReceiver`
 ///   instead of waiting.
-/// - Tasks that ask each other's keys would wait for each other's successors. If an old actor has
-///   tasks and handles no message for a second, the asks of its own node to its key therefore fail
-///   with `Refused`, which is safe to retry.
+/// - An ask waits for the key's successor. If the old actor is waiting for that caller, even in a
+///   task, the move exceeds its time. Give such an ask a timeout below 2 seconds.
 /// - When a node crashes or is cut off, its keys start elsewhere after it is down and the
 ///   [margin](SingletonConfig::margin) has passed. The asks that were sent to it fail with an error
 ///   that is not safe to retry, and the tells that were sent to it may be lost.

@@ -54,7 +54,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
 
         match &self.0 {
             Route::Actor(actor) => Box::pin(actor.ask_with(terms, question)),
-            Route::Name(named) => Box::pin(named.ask(None, terms, question, |_, _| {}, |_| {})),
+            Route::Name(named) => Box::pin(named.ask(terms, question, |_, _| {}, |_| {})),
             Route::Key(key) => Box::pin(keyed::ask(&**key, terms, question)),
             Route::Router(router) => Box::pin(async move {
                 let answer = routing::ask(router, None, terms, question).await;

@@ -3,7 +3,6 @@
 
 use std::sync::{Arc, Mutex, Weak};
 
-use tokio::sync::oneshot;
 use treewarden_base::{env::HashMap, sync::MutexExt};
 use treewarden_runtime::plumbing::guest;
 
@@ -11,14 +10,12 @@ use crate::groups::ClusterGroups;
 
 type IsDeserted = Arc<dyn Fn() -> bool + Send + Sync>;
 type IsOwnKey = Arc<dyn Fn(&str) -> bool + Send + Sync>;
-type OldActorStop = Arc<dyn Fn(&str) -> Option<oneshot::Receiver<bool>> + Send + Sync>;
 
 /// The functions are called outside of these locks.
 #[derive(Default)]
 pub(crate) struct Hints {
     is_deserted: Mutex<HashMap<String, IsDeserted>>,
     is_own_key: Mutex<HashMap<String, IsOwnKey>>,
-    old_actor_stop: Mutex<HashMap<String, OldActorStop>>,
     singletons: Mutex<HashMap<String, Weak<()>>>,
 }
 
@@ -52,22 +49,6 @@ impl ClusterGroups {
     pub fn hint_own_key(&self, name: &str, is_own_key: IsOwnKey) {
         let hints = &self.directory.hints.is_own_key;
         hints.locked().insert(name.to_owned(), is_own_key);
-    }
-
-    /// Sets the function that follows the actor of a key of `name` that this node is handing over.
-    ///
-    /// It returns `None` if there is no such actor. The receiver gets `true` when the actor has
-    /// stopped, or `false` if an ask must not wait for that.
-    #[doc(hidden)]
-    pub fn hint_old_actor_stop(&self, name: &str, old_actor_stop: OldActorStop) {
-        let hints = &self.directory.hints.old_actor_stop;
-        hints.locked().insert(name.to_owned(), old_actor_stop);
-    }
-
-    pub(super) fn old_actor_stop(&self, name: &str, key: &str) -> Option<oneshot::Receiver<bool>> {
-        let hints = &self.directory.hints.old_actor_stop;
-        let old_actor_stop = hints.locked().get(name).cloned()?;
-        old_actor_stop(key)
     }
 
     /// Returns whether `name` gets no further holder, or `None` if this node has no hint.

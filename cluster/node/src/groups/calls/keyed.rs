@@ -346,13 +346,7 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
             };
             let answer = self
                 .bucket
-                .ask(
-                    Some(&self.key),
-                    terms,
-                    question,
-                    KeyedCall::shorten_timeout,
-                    note_holder,
-                )
+                .ask(terms, question, KeyedCall::shorten_timeout, note_holder)
                 .await;
             waiting.ingress = None;
             answer.map_err(|error| match error {

@@ -159,8 +159,6 @@ enum NoHolder {
     /// This node stops, and no other one can become the holder.
     Deserted,
     TooManyCalls,
-    /// The old actor of the key is stalled, and may be waiting for this ask.
-    Stalled,
     ShutDown,
 }
 
@@ -395,10 +393,9 @@ impl<M: RemoteMessage> Named<M> {
     /// stopped or has no link, waits for a holder again and repeats the request.
     ///
     /// If the ask has a deadline, `note_deadline` gets it with the message of each attempt.
-    /// `note_holder` gets the receiver of each attempt. `key` is present if the name is a bucket.
+    /// `note_holder` gets the receiver of each attempt.
     pub(super) async fn ask<T: Send + 'static>(
         self: &Arc<Self>,
-        key: Option<&str>,
         terms: AskTerms,
         question: Question<'_, M, T>,
         note_deadline: fn(&mut M, Instant),
@@ -428,16 +425,6 @@ impl<M: RemoteMessage> Named<M> {
                     continue;
                 }
                 return Err(AskError::Dead.into());
-            }
-
-            // The new host of a key would keep the ask until the old actor has stopped. If that
-            // actor runs here, the ask waits here, where it can still fail as safe to retry.
-            if let Some(key) = key.filter(|_| !holder.actor.is_local())
-                && let Some(stop) = self.groups.old_actor_stop(&self.provider, key)
-            {
-                let stopped = self.wait_for_old_actor(stop, deadline).await;
-                stopped.map_err(|reason| self.ask_error(reason))?;
-                continue;
             }
 
             let incarnation = holder.incarnation();
@@ -489,21 +476,6 @@ impl<M: RemoteMessage> Named<M> {
             if !is_repeated {
                 return Err(error);
             }
-        }
-    }
-
-    async fn wait_for_old_actor(
-        &self,
-        stop: oneshot::Receiver<bool>,
-        deadline: Instant,
-    ) -> Result<(), NoHolder> {
-        let permit = self.capacity.try_acquire();
-        let _permit = permit.map_err(|_| NoHolder::TooManyCalls)?;
-        match timeout_at(deadline, stop).await {
-            Ok(Ok(false)) => Err(NoHolder::Stalled),
-            // A host that was killed drops the sender.
-            Ok(Ok(true) | Err(_)) => Ok(()),
-            Err(_) => Err(NoHolder::TimedOut),
         }
     }
 
@@ -728,7 +700,7 @@ impl<M: RemoteMessage> Named<M> {
                 message,
                 target: self.describe(),
             },
-            NoHolder::TooManyCalls | NoHolder::Stalled => RemoteTellError::Full(message),
+            NoHolder::TooManyCalls => RemoteTellError::Full(message),
             NoHolder::ShutDown => RemoteTellError::ShutDown(message),
         })
     }
@@ -738,7 +710,7 @@ impl<M: RemoteMessage> Named<M> {
             NoHolder::TimedOut | NoHolder::Deserted => RemoteAskError::NoReceiver {
                 target: self.describe(),
             },
-            NoHolder::TooManyCalls | NoHolder::Stalled => AskError::Refused.into(),
+            NoHolder::TooManyCalls => AskError::Refused.into(),
             NoHolder::ShutDown => RemoteAskError::ShutDown,
         }
     }

@@ -344,13 +344,6 @@ impl<M: Send + 'static> Actors<M> {
         });
     }
 
-    /// Returns whether the actor of a key has [stalled](TaskWait::has_stalled) in its handover.
-    pub(super) fn has_stalled(&self, key: &str) -> bool {
-        let mut state = self.state.locked();
-        let entry = state.entries.get_mut(key);
-        entry.is_some_and(|entry| entry.task_wait.has_stalled(&entry.host))
-    }
-
     /// Stops the actors that meet a condition, unless their keys have a backlog.
     fn stop_where(&self, may_stop: impl Fn(&mut Entry<M>, Instant) -> bool) {
         let mut state = self.state.locked();

@@ -69,7 +69,7 @@ enum Msg {
     Defer(Duration, Reply<usize>),
     /// Asks this room for its machine, and answers with the result.
     Relay(ActorHandle<Msg>, Reply<Result<usize, String>>),
-    /// Like `Relay`, but asks in a task whose result is `Relayed`.
+    /// Like `Relay`, but asks with a timeout, in a task whose result is `Relayed`.
     PipedRelay(ActorHandle<Msg>, Reply<Result<usize, String>>),
     Relayed(Result<usize, String>, Reply<Result<usize, String>>),
     /// Tells a note to this room. If that is returned, it becomes a note of the key [`RETURNED`].
@@ -227,7 +227,7 @@ impl Actor for Room {
             }
             Msg::PipedRelay(other, reply) => {
                 let asking = async move {
-                    let machine = other.ask(Msg::Locate).await;
+                    let machine = other.ask(Msg::Locate).timeout(SECOND).await;
                     machine.map_err(|error| format!("{error:?}"))
                 };
                 cx.pipe(asking, |answer| Msg::Relayed(answer, reply)).await;
