@@ -57,8 +57,8 @@ pub mod routing {
         base::hash::{hash_of, mix},
         patterns::router::{
             AskTerms, Balancer, Candidates, Draw, Health, Latency, Measured, Need, Outcome,
-            Refusal, RefusalOf, Routes, Target, Targets, Unrouted, UnroutedOf, ask, broadcast,
-            choose, collect, note, report, tell, try_tell,
+            Refusal, RefusalOf, Routes, Target, Targets, Unrouted, UnroutedOf, Worker, ask,
+            broadcast, choose, collect, note, report, tell, tell_until, try_tell,
         },
     };
 }

@@ -154,10 +154,14 @@ struct Hosted {
 }
 
 fn hosted(system: &System, number: u64) -> Hosted {
+    hosted_with(system, number, Mailbox::default())
+}
+
+fn hosted_with(system: &System, number: u64, mailbox: Mailbox) -> Hosted {
     let (observer, _) = events();
     let (reference, host) = system
         .host::<Worker, _, _>(
-            HostSpec::new(format!("/{number}")),
+            HostSpec::new(format!("/{number}")).mailbox(mailbox),
             move |_| async move {
                 Ok(Some(Worker {
                     number,
@@ -1143,4 +1147,121 @@ async fn only_a_message_that_the_router_returns_counts_as_refused() {
         assert!(pool.router.tell(Msg::Count).await.is_err());
         assert_eq!(refused(), 2);
     }
+}
+
+/// Adds a worker whose handler hangs, and whose mailbox is full.
+async fn add_stuck(router: &Router<Msg>, system: &System, number: u64) -> Hosted {
+    // A plain mailbox does not count its waiting senders.
+    let mailbox = Mailbox::bounded(1).weigh(100, |_: &Msg| 1);
+    let worker = hosted_with(system, number, mailbox);
+    router.add(worker.reference.clone());
+    let wait = Msg::Wait(Arc::default());
+    worker.reference.tell(wait).await.unwrap();
+    settle().await;
+    while worker.reference.try_tell(Msg::Count).is_ok() {}
+    worker
+}
+
+/// Ends the worker's incarnation, and leaves the worker in its backoff.
+async fn crash(worker: &Hosted) {
+    worker.host.kill();
+    settle().await;
+    worker.host.mark(AddressState::Restarting);
+}
+
+async fn waiting_tell(router: &Router<Msg>) -> tokio::task::JoinHandle<bool> {
+    let router = router.clone();
+    let telling = tokio::spawn(async move { router.tell(Msg::Count).await.is_ok() });
+    settle().await;
+    assert!(!telling.is_finished());
+    telling
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_tell_moves_to_the_first_worker_that_recovers() {
+    for recovers in [0, 1] {
+        let (system, router) = (system(), Router::new(Routing::RoundRobin));
+        let workers = [
+            add_stuck(&router, &system, 0).await,
+            add_stuck(&router, &system, 1).await,
+        ];
+        let telling = waiting_tell(&router).await;
+        for worker in &workers {
+            crash(worker).await;
+        }
+
+        tokio::time::sleep(5 * SECOND).await;
+        workers[recovers].host.start();
+        assert!(soon(telling).await.unwrap());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_tell_moves_to_a_worker_that_is_added_later() {
+    let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+    let crashing = add_stuck(&pool.router, &pool.system, 9).await;
+    let telling = waiting_tell(&pool.router).await;
+    crash(&crashing).await;
+
+    pool.add(Duration::ZERO, Mailbox::default());
+    assert!(soon(telling).await.unwrap());
+    settle().await;
+    assert_eq!(pool.handled(), [1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_tell_does_not_leave_for_an_ejected_worker() {
+    let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+    let crashing = add_stuck(&pool.router, &pool.system, 9).await;
+    pool.add(Duration::ZERO, Mailbox::default());
+    pool.router.eject(&pool.workers[0], None);
+    let telling = waiting_tell(&pool.router).await;
+    crash(&crashing).await;
+
+    tokio::time::sleep(5 * SECOND).await;
+    assert!(!telling.is_finished());
+    pool.router.readmit(&pool.workers[0]);
+    assert!(soon(telling).await.unwrap());
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_tell_leaves_a_recycled_worker_unless_it_has_a_key() {
+    let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+    let recycled = hosted(&pool.system, 9);
+    pool.router.add(recycled.reference.clone());
+    settle().await;
+    recycled.host.renew();
+    settle().await;
+    recycled.host.mark(AddressState::Restarting);
+    while recycled.reference.try_tell(Msg::Count).is_ok() {}
+    let telling = waiting_tell(&pool.router).await;
+    let router = pool.router.clone();
+    let keyed = tokio::spawn(async move { router.tell_by("key", Msg::Count).await });
+    tokio::time::sleep(SECOND).await;
+
+    pool.add(Duration::ZERO, Mailbox::default());
+    assert!(soon(telling).await.unwrap());
+    tokio::time::sleep(SECOND).await;
+    assert!(!keyed.is_finished());
+    recycled.host.start();
+    soon(keyed).await.unwrap().unwrap();
+    assert_eq!(pool.handled(), [1]);
+}
+
+#[tokio::test]
+async fn blocking_tell_leaves_a_crashed_worker_for_another_one() {
+    let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+    let crashing = add_stuck(&pool.router, &pool.system, 9).await;
+    let (router, (sender, told)) = (pool.router.clone(), tokio::sync::oneshot::channel());
+    std::thread::spawn(move || sender.send(router.blocking_tell(Msg::Count, 10 * SECOND)));
+    soon(async {
+        while crashing.reference.mailbox_load().senders_waiting == 0 {
+            tokio::task::yield_now().await;
+        }
+    })
+    .await;
+
+    crash(&crashing).await;
+    pool.add(Duration::ZERO, Mailbox::default());
+    told.await.unwrap().unwrap();
 }

@@ -1,7 +1,10 @@
 //! Tells and asks through a router from synchronous code.
 
 use std::{
+    future::{Future, poll_fn},
     hash::Hash,
+    pin::pin,
+    task::Poll,
     time::{Duration, Instant},
 };
 
@@ -10,10 +13,11 @@ use super::{
     balancer::{Routes, note},
     hash_of,
     send::{Tried, Unrouted, queue},
-    target::{AskTerms, InFlight, Outcome, Target},
+    target::{AskTerms, InFlight, Outcome, Refusal, Target},
+    wait::Wait,
 };
 use crate::{
-    actor::blocking::{BlockingAskError, BlockingTellError, is_async_context},
+    actor::blocking::{BlockingAskError, BlockingTellError, block_on, is_async_context},
     message::{
         error::{AskError, TellError},
         reply::Reply,
@@ -91,28 +95,43 @@ impl<M: Send + 'static> Router<M> {
         }
 
         let began = Instant::now();
+        let time_left = || timeout.saturating_sub(began.elapsed());
+        let mut wait = Wait::new(self, key);
         loop {
             let workers = self.targets();
-            // The empty list is for unreachable targets. A local worker is never unreachable, so
-            // the list is not kept between attempts.
-            let told = match queue(self, key, &workers, &mut Vec::new(), message) {
+            let (worker, unsent) = match queue(self, key, &workers, &mut wait.unreachable, message)
+            {
                 Tried::Queued => return Ok(()),
                 Tried::Failed(unrouted) => return Err(tell_error(unrouted)),
                 Tried::Full(first_choice, unsent) if workers[first_choice].sheds_load() => {
                     return Err(BlockingTellError::Rejected(TellError::Full(unsent)));
                 }
-                Tried::Full(first_choice, unsent) => {
-                    let left = timeout.saturating_sub(began.elapsed());
-                    workers[first_choice].reference.blocking_tell(unsent, left)
+                Tried::Full(first_choice, unsent) => (&workers[first_choice], unsent),
+            };
+
+            // The timeout also makes the message leave, so that the tell returns it.
+            let mut replaced = pin!(wait.until_replaced(worker));
+            let leave = poll_fn(|cx| {
+                if time_left().is_zero() {
+                    return Poll::Ready(());
+                }
+                replaced.as_mut().poll(cx)
+            });
+            let mut tell = pin!(worker.tell_until(unsent, leave));
+            let told = loop {
+                if let Some(told) = block_on(&mut |cx| tell.as_mut().poll(cx), time_left()) {
+                    break told;
                 }
             };
 
-            // If that worker has ended during the wait, another one may take the message.
             match told {
-                Err(BlockingTellError::Rejected(
-                    TellError::Stopped(unsent) | TellError::Gone(unsent),
-                )) => message = unsent,
-                told => return told,
+                Ok(()) => return Ok(()),
+                Err(Refusal::Ended(unsent) | Refusal::Unreachable(unsent)) => message = unsent,
+                Err(Refusal::Full(unsent)) => return Err(tell_error(Unrouted::Full(unsent))),
+                Err(Refusal::Final(error)) => return Err(BlockingTellError::Rejected(error)),
+            }
+            if time_left().is_zero() {
+                return Err(BlockingTellError::Timeout(message));
             }
         }
     }

@@ -10,6 +10,7 @@
 //! | `ejection` | [`Ejection`]: when and for how long a target is excluded; sans-I/O |
 //! | `census` | the number of ejected targets |
 //! | `send` | tell, ask, broadcast |
+//! | `wait` | when a waiting tell leaves its target |
 //! | `gather` | [`Gather`]: asking all workers concurrently |
 //! | `fan_out` | polling many concurrent asks or tells in slices |
 //! | `woken` | which of them to poll |
@@ -37,6 +38,7 @@ mod policy;
 mod send;
 mod shown;
 mod target;
+mod wait;
 mod woken;
 mod worker;
 
@@ -49,7 +51,6 @@ use std::{
     time::Duration,
 };
 
-use self::worker::Worker;
 use crate::{
     actor::reference::ActorRef,
     base::{hash::hash_of, insertion_map::InsertionMap},
@@ -66,6 +67,8 @@ pub use self::{
     policy::{Candidates, Draw, PeakEwma, Routing, choose},
     send::{Broadcast, RoutedAsk, Unrouted, UnroutedOf, ask, broadcast, tell, try_tell},
     target::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target},
+    wait::tell_until,
+    worker::Worker,
 };
 
 /// Sends each message to one of many workers, to all of them, or to the owner of a key.
@@ -305,8 +308,9 @@ impl<M: Send + 'static> Router<M> {
 impl<M: Send + 'static> Router<M> {
     /// Sends `message` to the next worker that has capacity.
     ///
-    /// If all workers are full, the router queues behind other senders at its first choice, or at
-    /// another worker if that one stops. Messages to different workers can overtake each other.
+    /// If all workers are full, the router queues behind other senders at its first choice. It
+    /// chooses again if that worker stops, or is restarting while another one runs. Messages to
+    /// different workers can overtake each other.
     ///
     /// # Errors
     ///

@@ -17,6 +17,7 @@ use super::{
     fan_out::ends_slice,
     gather::{Gathered, Need, TooFew, collect},
     target::{AskTerms, InFlight, Outcome, Refusal, RefusalOf, Target},
+    wait::Wait,
 };
 use crate::{
     actor::cell::poll_budget::YieldNow,
@@ -70,7 +71,7 @@ pub fn try_tell<R: Routes>(
 }
 
 /// Like [`try_tell`], but waits at the first choice if all targets are full. If that target ends
-/// during the wait, selects another.
+/// during the wait, or is down while another one runs, selects again.
 ///
 /// # Errors
 ///
@@ -81,10 +82,10 @@ pub async fn tell<R: Routes>(
     mut message: MessageOf<R>,
 ) -> Result<(), UnroutedOf<R::Target>> {
     coop::cooperate(1).await;
-    let mut unreachable = Vec::new();
+    let mut wait = Wait::new(router, key);
     loop {
         let targets = router.targets();
-        let first_choice = match queue(router, key, &targets, &mut unreachable, message) {
+        let first_choice = match queue(router, key, &targets, &mut wait.unreachable, message) {
             Tried::Queued => return Ok(()),
             Tried::Failed(error) => return Err(error),
             Tried::Full(first_choice, unsent) if targets[first_choice].sheds_load() => {
@@ -96,17 +97,13 @@ pub async fn tell<R: Routes>(
             }
         };
 
-        // A key stays with its owner, which has its earlier messages.
-        let has_substitute = || key.is_none() && targets.iter().any(Target::is_available);
-        match first_choice
-            .tell_while_serving(message, has_substitute)
-            .await
-        {
+        let replaced = wait.until_replaced(first_choice);
+        match first_choice.tell_until(message, replaced).await {
             Ok(()) => return Ok(()),
-            // The target ended while the message waited. Try another one.
+            // The target ended or was replaced while the message waited. Try another one.
             Err(Refusal::Ended(unsent)) => message = unsent,
             Err(Refusal::Unreachable(unsent)) => {
-                unreachable.push(first_choice.identity());
+                wait.unreachable.push(first_choice.identity());
                 message = unsent;
             }
             Err(Refusal::Full(message)) => return Err(Unrouted::Full(message)),

@@ -15,7 +15,10 @@ use tokio::{sync::Notify, time::Instant};
 use treewarden_base::sync::MutexExt;
 
 use super::{ejection::Health, latency::Latency};
-use crate::message::{envelope::MessageContext, error::AskError, reply::Reply};
+use crate::{
+    actor::monitor::Monitor,
+    message::{envelope::MessageContext, error::AskError, reply::Reply},
+};
 
 /// A destination that a router can select and send to.
 pub trait Target: Send + Sync + 'static {
@@ -85,15 +88,20 @@ pub trait Target: Send + Sync + 'static {
         message: Self::Message,
     ) -> impl Future<Output = Result<(), RefusalOf<Self>>> + Send;
 
-    /// Like `tell`, but returns the message as `Ended` if the target crashes during the wait, and
-    /// another target is available then. The mailbox would stay full for the whole backoff.
+    /// Like `tell`, but returns the message as `Ended` if `leave` completes during the wait.
     #[doc(hidden)]
-    fn tell_while_serving(
+    fn tell_until(
         &self,
         message: Self::Message,
-        _has_substitute: impl Fn() -> bool + Send,
+        _leave: impl Future<Output = ()> + Send,
     ) -> impl Future<Output = Result<(), RefusalOf<Self>>> + Send {
         self.tell(message)
+    }
+
+    /// Returns a monitor of the target's exits, or `None` if its state is not known locally.
+    #[doc(hidden)]
+    fn monitor(&self) -> Option<Monitor> {
+        None
     }
 
     /// Asks the target once, without retries.
@@ -115,7 +123,8 @@ pub trait Target: Send + Sync + 'static {
 pub enum Refusal<M, E> {
     /// The target is full.
     Full(M),
-    /// The target has ended, and reports itself as unavailable from now on.
+    /// The target has ended, and reports itself as unavailable from now on. A message that has left
+    /// its wait is also returned in this way.
     Ended(M),
     /// The target is unreachable, but may still appear available. It must not be selected again for
     /// this message.

@@ -1,15 +1,14 @@
 //! A local worker of a router: its reference and the router's measurements of it.
 
-use std::{
-    future::{Future, poll_fn},
-    pin::{Pin, pin},
-    sync::Arc,
-    task::Poll,
-};
+use std::{fmt, future::Future, sync::Arc};
 
-use super::target::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target};
+use super::{
+    target::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target},
+    wait::tell_until,
+};
 use crate::{
     actor::{
+        monitor::Monitor,
         reference::{ActorRef, AddressState},
         tell::Tell,
         withdrawal::DirectTell,
@@ -30,12 +29,20 @@ pub struct Worker<M> {
 }
 
 impl<M: Send + 'static> Worker<M> {
-    pub(super) fn new(reference: ActorRef<M>) -> Self {
+    /// Creates the target for an actor.
+    #[must_use]
+    pub fn new(reference: ActorRef<M>) -> Self {
         Self {
             identity: hash_of(&*reference.path()),
             reference,
             measured: Arc::default(),
         }
+    }
+}
+
+impl<M> fmt::Debug for Worker<M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Worker").finish_non_exhaustive()
     }
 }
 
@@ -125,25 +132,17 @@ impl<M: Send + 'static> Target for Worker<M> {
         tell.await.map_err(refusal)
     }
 
-    async fn tell_while_serving(
+    async fn tell_until(
         &self,
         message: M,
-        has_substitute: impl Fn() -> bool + Send,
+        leave: impl Future<Output = ()> + Send,
     ) -> Result<(), RefusalOf<Self>> {
-        let mut exits = self.reference.monitor();
-        let mut tell = DirectTell::new(self.reference.tell(message), Tell::cancel);
-        while self.is_available() || self.is_recycled() || !has_substitute() {
-            let mut exit = pin!(exits.next());
-            let told = poll_fn(|cx| match Pin::new(&mut tell).poll(cx) {
-                Poll::Ready(told) => Poll::Ready(Some(told)),
-                Poll::Pending => exit.as_mut().poll(cx).map(|_| None),
-            });
-            if let Some(told) = told.await {
-                return told.map_err(refusal);
-            }
-        }
-        tell.cancel()
-            .map_or(Ok(()), |unsent| Err(Refusal::Ended(unsent)))
+        let tell = DirectTell::new(self.reference.tell(message), Tell::cancel);
+        tell_until(tell, leave, refusal).await
+    }
+
+    fn monitor(&self) -> Option<Monitor> {
+        Some(self.reference.monitor())
     }
 
     fn ask<T, F>(
