@@ -12,9 +12,9 @@ use treewarden_cluster::{
     remote::{RemoteAskError, RemoteMessage},
 };
 use treewarden_runtime::{
-    Actor, ActorRef, AskError, Context, Ejection, Failure, Mailbox, PeakEwma, Recipient, Reply,
-    Routing, SpawnOptions, System,
-    host::{HostSpec, Life, Observer},
+    Actor, ActorRef, AddressState, AskError, Context, Ejection, Failure, Mailbox, PeakEwma,
+    Recipient, Reply, Routing, SpawnOptions, System,
+    host::{HostHandle, HostSpec, Life, Observer},
 };
 use treewarden_test_node as test_node;
 
@@ -564,4 +564,109 @@ async fn recycled_local_member_keeps_its_keys_and_gets_broadcasts() {
     assert_eq!(router.broadcast(Note(2).into()).await.missed, 0);
     host.start();
     assert_eq!(worker.ask(Work::Notes).await, Ok(vec![1, 2]));
+}
+
+struct Hosted {
+    member: ActorRef<Work>,
+    host: HostHandle,
+    lives: tokio::sync::mpsc::UnboundedReceiver<Life>,
+}
+
+/// Adds a member with a mailbox of one message to the group "stuck". Its handler waits for permits.
+async fn join_gated(node: &Node, path: &str, let_in: &Arc<Semaphore>) -> Hosted {
+    let (let_in, took) = (let_in.clone(), Arc::new(Semaphore::new(0)));
+    let factory = move |_| {
+        let (let_in, took) = (let_in.clone(), took.clone());
+        async { Ok(Some(Gated { let_in, took })) }
+    };
+    let (sender, mut lives) = tokio::sync::mpsc::unbounded_channel();
+    let spec = HostSpec::new(path).mailbox(Mailbox::bounded(1));
+    let hosted = node.system().host(spec, factory, Arc::new(Lives(sender)));
+    let (member, host) = hosted.unwrap();
+    host.start();
+    assert!(matches!(lives.recv().await, Some(Life::Started { .. })));
+    node.groups().join("stuck", &member).unwrap();
+    Hosted {
+        member,
+        host,
+        lives,
+    }
+}
+
+/// Crashes one of two members on `node` while tells from `sender` wait at both.
+async fn tell_during_a_backoff(sender: &Node, node: &Node) {
+    let gates = [(); 2].map(|()| Arc::new(Semaphore::new(0)));
+    let mut crashing = join_gated(node, "/crashing", &gates[0]).await;
+    let _other = join_gated(node, "/other", &gates[1]).await;
+    let router = sender.groups().router::<Work>("stuck", Routing::RoundRobin);
+    while router.members().len() < 2 {
+        tokio::task::yield_now().await;
+    }
+
+    // The senders have more messages than the credit of a remote member.
+    let mut senders = tokio::task::JoinSet::new();
+    for _ in 0..8 {
+        let router = router.clone();
+        senders.spawn(async move {
+            for number in 0..2000 {
+                router.tell(Note(number).into()).await.unwrap();
+            }
+        });
+    }
+    while crashing.member.queue_depth() == 0 || router.try_tell(Note(0).into()).is_ok() {
+        tokio::task::yield_now().await;
+    }
+
+    crashing.host.kill();
+    let exit = tokio::time::timeout(SAFETY_NET, crashing.lives.recv()).await;
+    assert!(matches!(exit, Ok(Some(Life::Exited { .. }))));
+    crashing.host.mark(AddressState::Restarting);
+    gates[1].add_permits(1_000_000);
+    let told = tokio::time::timeout(SAFETY_NET, senders.join_all()).await;
+    told.expect("a sender waits at the crashed member");
+}
+
+#[tokio::test]
+async fn waiting_tell_leaves_a_crashed_local_member() {
+    let (a, _on_a) = start("a", "", &[]).await;
+    tell_during_a_backoff(&a, &a).await;
+}
+
+#[tokio::test]
+async fn waiting_tell_leaves_a_crashed_remote_member() {
+    let (a, _on_a) = start("a", "", &[]).await;
+    let (b, _on_b) = start("b", "", &[&a]).await;
+    until(&a, 2).await;
+    tell_during_a_backoff(&a, &b).await;
+}
+
+#[tokio::test]
+async fn only_a_message_that_the_router_returns_counts_as_refused() {
+    let (node, _worker) = start("a", "", &[]).await;
+    let members = [(); 3].map(|()| {
+        let options = SpawnOptions::new().mailbox(Mailbox::bounded(1).fair_by(|_: &Work| 0));
+        let member = node
+            .system()
+            .spawn_with(options, Worker::new("fair"))
+            .unwrap();
+        node.groups().join("fair", &member).unwrap();
+        member
+    });
+    let router = node.groups().router::<Work>("fair", Routing::RoundRobin);
+    for member in &members {
+        member.ask(Work::Who).await.unwrap();
+    }
+    let refused = || -> u64 {
+        let loads = members.iter().map(ActorRef::mailbox_load);
+        loads.map(|load| load.refused.total()).sum()
+    };
+
+    // The members do not run in between, so each message fills one of them.
+    members[0].try_tell(Note(0).into()).unwrap();
+    members[1].try_tell(Note(0).into()).unwrap();
+    router.try_tell(Note(0).into()).unwrap();
+    assert_eq!(refused(), 0);
+
+    assert!(router.tell(Note(0).into()).await.is_err());
+    assert_eq!(refused(), 1);
 }

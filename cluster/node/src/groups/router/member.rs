@@ -3,8 +3,11 @@
 use std::{future::Future, sync::Arc};
 
 use treewarden_runtime::{
-    AddressState, Reply, TellError,
-    routing::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target, hash_of},
+    AddressState, Monitor, Reply, Tell, TellError,
+    plumbing::DirectTell,
+    routing::{
+        AskTerms, Measured, Outcome, Refusal, RefusalOf, Target, Worker, hash_of, tell_until,
+    },
 };
 
 use crate::{
@@ -13,13 +16,15 @@ use crate::{
         entry::{Address, Found},
         reference::ClusterTellError,
     },
-    remote::{RemoteAskError, RemoteMessage, RemoteTellError},
+    remote::{RemoteAskError, RemoteMessage, RemoteTell, RemoteTellError},
 };
 
 /// A snapshot of one group member.
 pub struct Member<M> {
     pub(super) address: Address,
     reference: ClusterRef<M>,
+    /// The same actor as the target of a local router, if it is on this node.
+    local: Option<Worker<M>>,
     identity: u64,
     /// Whether its node takes work, and the actor is not known to be out of reach or stopped.
     pub(super) is_open: bool,
@@ -28,7 +33,7 @@ pub struct Member<M> {
     pub(super) measured: Arc<Measured>,
 }
 
-impl<M> Member<M> {
+impl<M: Send + 'static> Member<M> {
     /// Creates a member. `measured` carries over its earlier statistics, if there are any.
     pub(super) fn new(
         found: Found,
@@ -36,8 +41,13 @@ impl<M> Member<M> {
         zone: &str,
         measured: Option<Arc<Measured>>,
     ) -> Self {
+        let local = match &reference {
+            ClusterRef::Local(actor) => Some(Worker::new(actor.clone())),
+            ClusterRef::Remote(_) => None,
+        };
         Self {
             reference,
+            local,
             identity: hash_of(&found.address),
             is_open: found.takes_work(),
             is_near: !zone.is_empty() && found.zone == zone,
@@ -89,6 +99,7 @@ impl<M: RemoteMessage> Target for Member<M> {
     /// Returns whether its node accepts work, and the actor is not known to have stopped running.
     fn is_available(&self) -> bool {
         self.is_open
+            && self.local.as_ref().is_none_or(Worker::is_available)
             && match &self.reference {
                 ClusterRef::Local(actor) => {
                     actor.state() == AddressState::Running && !actor.is_draining()
@@ -130,12 +141,52 @@ impl<M: RemoteMessage> Target for Member<M> {
         }
     }
 
+    fn sheds_load(&self) -> bool {
+        self.local.as_ref().is_some_and(Worker::sheds_load)
+    }
+
+    fn probe(&self, message: M) -> Result<(), RefusalOf<Self>> {
+        let Some(worker) = &self.local else {
+            return self.try_tell(message);
+        };
+        worker.probe(message).map_err(|refused| match refused {
+            Refusal::Full(message) => Refusal::Full(message),
+            Refusal::Ended(message) => Refusal::Ended(message),
+            Refusal::Unreachable(message) => Refusal::Unreachable(message),
+            Refusal::Final(error) => Refusal::Final(ClusterTellError::Local(error)),
+        })
+    }
+
     fn try_tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         self.reference.try_tell(message).map_err(refusal)
     }
 
     async fn tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         self.reference.tell(message).await.map_err(refusal)
+    }
+
+    async fn tell_until(
+        &self,
+        message: M,
+        leave: impl Future<Output = ()> + Send,
+    ) -> Result<(), RefusalOf<Self>> {
+        match &self.reference {
+            ClusterRef::Local(actor) => {
+                let tell = DirectTell::new(actor.tell(message), Tell::cancel);
+                tell_until(tell, leave, |error| refusal(ClusterTellError::Local(error))).await
+            }
+            ClusterRef::Remote(actor) => {
+                let tell = DirectTell::new(actor.tell(message), RemoteTell::cancel);
+                tell_until(tell, leave, |error| {
+                    refusal(ClusterTellError::Remote(error))
+                })
+                .await
+            }
+        }
+    }
+
+    fn monitor(&self) -> Option<Monitor> {
+        self.local.as_ref()?.monitor()
     }
 
     fn ask<T, F>(

@@ -108,8 +108,10 @@ pub type GroupTooFew<T> = TooFew<T, Address, GroupAskError>;
 impl<M: RemoteMessage> GroupRouter<M> {
     /// Sends `message` to the next member that has capacity.
     ///
-    /// If all members are full, the router waits for its first choice, or for another member if
-    /// that one exits. Messages to different members can overtake each other.
+    /// If all members are full, the router waits for its first choice. It chooses again if that
+    /// member stops, or is restarting while another one runs. It cannot see the restart of a remote
+    /// member, so it leaves a full one after 100 ms if there is another member. That time doubles
+    /// with each move of the message. Messages to different members can overtake each other.
     ///
     /// # Errors
     ///
