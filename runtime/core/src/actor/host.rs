@@ -422,6 +422,10 @@ impl<M: Send + 'static> Hosted for Cell<M> {
             self.queue.close();
             return;
         }
+
+        // The state can change without an exit or a start, for example during a backoff.
+        self.core.notify_intakes();
+
         // The task of the address notifies the watchers, because they run user code and this caller
         // may hold locks.
         self.command(if restart_follows {

@@ -72,8 +72,8 @@ impl Intake {
         }
     }
 
-    /// Waits until a drain or an incarnation has begun, or a restart has ended a drain, since the
-    /// last call.
+    /// Waits until a drain or an incarnation has begun, a restart has ended a drain, or the host has
+    /// set the state of the address, since the last call.
     pub async fn changed(&self) {
         self.signal.changed.notified().await;
     }

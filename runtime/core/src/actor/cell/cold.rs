@@ -606,7 +606,7 @@ impl Core {
     }
 
     #[inline]
-    pub(super) fn notify_intakes(&self) {
+    pub(crate) fn notify_intakes(&self) {
         if self.is_marked(mark::HAS_INTAKE) {
             let intakes = self.make_cold().colder().intakes.clone();
             intakes
