@@ -10,9 +10,14 @@ use std::{
     time::Duration,
 };
 
-use tokio::{sync::Semaphore, time::sleep};
+use tokio::{
+    sync::{Semaphore, mpsc},
+    time::{Instant, sleep},
+};
 use treewarden_remote::{DeliveryError, LinkConfig, LinkCount, Location, RemoteAskError};
-use treewarden_runtime::{Actor, AskError, Context, Failure, Mailbox, Reply, SpawnOptions};
+use treewarden_runtime::{
+    Actor, AskError, Context, Failure, Mailbox, MessageContext, Reply, SpawnOptions,
+};
 
 use super::memory::Network;
 use super::support::*;
@@ -425,4 +430,61 @@ async fn ended_deliveries_with_a_long_timeout_leave_the_receiver() {
         }
     }
     assert_eq!(r.deliver(Msg::Note(0)).await, Ok(()));
+}
+
+/// Reports whether its handler, and then its task, inherit a deadline.
+struct Heir(mpsc::UnboundedSender<bool>);
+
+impl Actor for Heir {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, _: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
+        let reports = self.0.clone();
+        let report = move || {
+            let deadline = MessageContext::inherited().and_then(|context| context.deadline());
+            reports.send(deadline.is_some()).unwrap();
+        };
+        report();
+        cx.spawn(async move { report() }).await;
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn receiver_inherits_a_deadline_only_from_the_context() {
+    let (a, b) = Network::new().pair();
+    let (reports, mut reported) = mpsc::unbounded_channel();
+    let heir = b.system.spawn(Heir(reports));
+    b.links.expose("heir", &heir).unwrap();
+    let heir = a.remote(&b, "heir");
+    let deliver = || heir.deliver(Msg::Note(1));
+    let timeout = Duration::from_secs(5);
+    let limited = MessageContext::new().with_deadline(Instant::now() + timeout);
+
+    for (delivery, inherits) in [
+        (deliver(), false),
+        (deliver().timeout(timeout), false),
+        (deliver().context(MessageContext::new()), false),
+        (deliver().context(limited), true),
+    ] {
+        delivery.await.unwrap();
+        assert_eq!(reported.recv().await, Some(inherits), "the handler");
+        assert_eq!(reported.recv().await, Some(inherits), "its task");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn delivery_expires_in_the_mailbox_after_its_timeout() {
+    let (a, b) = Network::new().pair();
+    let gate = Arc::new(Semaphore::new(0));
+    b.expose("r", Recorder::behind(&gate));
+    let r = a.remote(&b, "r");
+    r.tell(Msg::Note(1)).await.unwrap();
+
+    let timeout = Duration::from_secs(1);
+    r.deliver(Msg::Note(2)).timeout(timeout).await.unwrap_err();
+    sleep(timeout).await;
+    gate.add_permits(2);
+    assert_eq!(r.ask(Msg::Noted).await, Ok(vec![1]));
 }

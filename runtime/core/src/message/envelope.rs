@@ -89,6 +89,8 @@ impl<M> From<M> for Envelope<M> {
 #[derive(Default)]
 pub struct MessageContext {
     deadline: Option<Instant>,
+    /// Whether the deadline only limits the wait for the handler, which does not inherit it.
+    is_expiry_only: bool,
     criticality: Criticality,
     attempt: u32,
     request_id: Option<NonZeroU64>,
@@ -154,6 +156,14 @@ impl MessageContext {
     /// handled.
     pub fn with_deadline(mut self, deadline: Instant) -> Self {
         self.deadline = Some(deadline);
+        self.is_expiry_only = false;
+        self
+    }
+
+    /// Keeps the deadline from the asks and tasks of the handler. The message still expires.
+    #[doc(hidden)]
+    pub fn expiry_only(mut self) -> Self {
+        self.is_expiry_only = true;
         self
     }
 
@@ -289,18 +299,27 @@ impl MessageContext {
     /// Returns the context for asks that this message's handler makes inside the span with trace
     /// parent `span`.
     pub(crate) fn within(&self, span: Arc<str>) -> Arc<Self> {
-        let mut context = self.clone();
+        let mut context = self.inheritable();
         context.trace_parent = Some(span);
         context.sender = Sender::Asks;
         Arc::new(context)
     }
 
-    /// Returns the context that the handler's asks inherit. It omits the receipt, which applies
-    /// only to this message.
+    /// Returns the context that the handler's asks and tasks inherit.
     pub(crate) fn inherited_context(self: &Arc<Self>) -> Arc<Self> {
-        match self.receipt {
-            None => self.clone(),
-            Some(_) => Arc::new((**self).clone()),
+        if self.receipt.is_some() || self.is_expiry_only {
+            Arc::new(self.inheritable())
+        } else {
+            self.clone()
+        }
+    }
+
+    /// Returns a copy without the receipt and a mere expiry, which apply only to this message.
+    fn inheritable(&self) -> Self {
+        if self.is_expiry_only {
+            self.without_deadline()
+        } else {
+            self.clone()
         }
     }
 
@@ -335,6 +354,7 @@ impl MessageContext {
     pub(crate) fn without_deadline(&self) -> Self {
         Self {
             deadline: None,
+            is_expiry_only: false,
             ..self.clone()
         }
     }
@@ -392,6 +412,7 @@ impl Clone for MessageContext {
     fn clone(&self) -> Self {
         Self {
             deadline: self.deadline,
+            is_expiry_only: self.is_expiry_only,
             criticality: self.criticality,
             attempt: self.attempt,
             request_id: self.request_id,

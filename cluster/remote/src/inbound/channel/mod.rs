@@ -45,7 +45,7 @@ use super::{
 use crate::{
     codec::{CodecError, LONG_BYTES, shared_bytes::decoding},
     credit::{Overrun, ReceiveCredit, Returns},
-    frame::{Frame, Messages, MessagesIter, Nack, WireContext},
+    frame::{EXPIRY_ONLY, Frame, Messages, MessagesIter, Nack, WireContext},
     message::{RemoteMessage, context_from_wire},
 };
 use decoder::decode;
@@ -203,6 +203,10 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
             };
             context = context.with_receipt(outcome.receipt());
             arrived.outcome = Some(outcome);
+
+            if attempt.number & EXPIRY_ONLY != 0 {
+                context = context.expiry_only();
+            }
         }
         arrived.context = Some(context);
         Ok(Some(arrived))
