@@ -91,8 +91,14 @@ impl<T: Send + 'static, M: RemoteMessage + From<T>> Deliver<T> for ClusterRef<M>
     }
 
     fn deliver(&self, message: T) -> RecipientTell<'_> {
-        let message = M::from(message);
-        Box::pin(async move { self.tell(message).await.map_err(plain) })
+        // The tell starts before the first poll, so that a later one cannot overtake it.
+        match self {
+            Self::Local(actor) => {
+                let telling = actor.tell(M::from(message));
+                Box::pin(async move { telling.await.map_err(|error| error.map(drop)) })
+            }
+            Self::Remote(actor) => Deliver::deliver(actor, message),
+        }
     }
 
     fn path(&self) -> Arc<str> {

@@ -2,8 +2,9 @@
 
 use std::hash::{BuildHasher, RandomState};
 
+use treewarden_cluster::groups::ClusterRef;
 use treewarden_cluster::remote::OpenRefusal;
-use treewarden_runtime::System;
+use treewarden_runtime::{Recipient, System};
 use treewarden_test_support::until_async;
 
 use super::*;
@@ -173,4 +174,27 @@ async fn actors_of_two_systems_with_one_id_stay_apart() {
     assert_eq!(hasher.hash_one(&returned), hasher.hash_one(&second));
     assert_ne!(returned, own.into());
     assert!(a.groups().whereis("own").is_some());
+}
+
+#[tokio::test]
+async fn tell_of_a_recipient_is_queued_before_its_first_poll() {
+    let [a, b, _c] = cluster().await;
+    let actor = desk_on(&a);
+    a.expose("desk", &actor).unwrap();
+    let remote = b.remote::<DeskMsg>(&a.id(), "desk");
+    let recipients: [Recipient<DeskMsg>; 3] = [
+        Recipient::of(ClusterRef::Local(actor.clone())),
+        Recipient::of(ClusterRef::Remote(remote.clone())),
+        remote.recipient(),
+    ];
+    let clients: [DeskClient; 3] = [actor.into(), remote.clone().into(), remote.into()];
+
+    let mut totals = Vec::new();
+    for (recipient, client) in recipients.iter().zip(clients) {
+        let tell = recipient.tell(DeskMsg::Add(1));
+        totals.push(soon(client.total()).await.unwrap());
+        tell.await.unwrap();
+        soon(client.total()).await.unwrap();
+    }
+    assert_eq!(totals, [1, 2, 3]);
 }

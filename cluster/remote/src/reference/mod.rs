@@ -375,12 +375,9 @@ impl<T: Send + 'static, M: RemoteMessage + From<T>> Deliver<T> for RemoteRef<M> 
     }
 
     fn deliver(&self, message: T) -> RecipientTell<'_> {
-        let message = M::from(message);
-        Box::pin(async move {
-            self.tell(message)
-                .await
-                .map_err(RemoteTellError::into_local)
-        })
+        // The tell starts before the first poll, so that a later one cannot overtake it.
+        let telling = self.tell(M::from(message));
+        Box::pin(async move { telling.await.map_err(RemoteTellError::into_local) })
     }
 
     fn path(&self) -> Arc<str> {
