@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::{join::join_all, task};
 use treewarden_runtime::{
-    ActorRef, AskError, MessageContext, Monitor, MonitorEvent, Reply, plumbing::Intake,
+    ActorId, ActorRef, AskError, MessageContext, Monitor, MonitorEvent, Reply, plumbing::Intake,
 };
 
 use super::{
@@ -47,11 +47,11 @@ pub(super) const WHOLE_NODE: &str = "*";
 const TARGET: &str = "~drain/flush";
 const PREFIX: &str = "~drain";
 
-/// How long a stop waits for a member that does not confirm, once the mailbox is empty. It is below
-/// the default shutdown timeout of a child.
+/// How long a stop waits for a member that does not confirm, if no messages wait on this node. It is
+/// below the default shutdown timeout of a child.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How long a node that leaves waits for its members, if its mailboxes are not empty. Its deferred
+/// How long a node that leaves waits for its members, if messages wait on this node. Its deferred
 /// tells have as long again.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -337,6 +337,13 @@ pub(crate) async fn until_overdue(is_busy: impl Fn() -> bool) {
     }
 }
 
+/// Returns whether the links hold messages for a local actor that has had these names. An empty
+/// mailbox does not rule that out, because the actor can empty it before the links refill it.
+fn has_backlog(directory: &Directory, actor: ActorId, names: Option<&[String]>) -> bool {
+    let links = directory.links();
+    links.is_some_and(|links| links.has_backlog(actor, names))
+}
+
 /// Announces the stops and starts of a local actor, and completes its drains. When the actor is
 /// gone, this removes its entries.
 pub(super) async fn follow(
@@ -350,8 +357,12 @@ pub(super) async fn follow(
             if let Some(directory) = directory.upgrade() {
                 let local = directory.announce(&target);
                 if let Some(local) = local.filter(|_| intake.is_holding()) {
-                    let is_busy = || local.actor.has_messages();
-                    flush_in_time(&directory, local.names, is_busy).await;
+                    let names = local.names.as_deref();
+                    let is_busy = || {
+                        has_backlog(&directory, local.actor.id(), names)
+                            || local.actor.has_messages()
+                    };
+                    flush_in_time(&directory, local.names.clone(), is_busy).await;
                     intake.release();
                 }
             } else {
@@ -410,8 +421,13 @@ impl Leaving {
         let leaving = Self(directory.clone());
         directory.change_leaves(|leaves| *leaves += 1);
         let deadline = Instant::now() + LEAVE_TIMEOUT;
-        let is_busy =
-            || Instant::now() < deadline && actors.iter().any(|actor| actor.has_messages());
+        let is_refilling = || {
+            directory
+                .links()
+                .is_some_and(|links| links.has_any_backlog())
+        };
+        let has_messages = || is_refilling() || actors.iter().any(|actor| actor.has_messages());
+        let is_busy = || Instant::now() < deadline && has_messages();
         flush_in_time(directory, None, is_busy).await;
         Some(leaving)
     }
@@ -434,6 +450,11 @@ impl ClusterGroups {
     pub(crate) async fn flush_tells<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
         let names = vec![self.target_of(actor)];
         flush(&self.directory, Some(names), Awaiting::Arrival).await;
+    }
+
+    /// Returns whether the links hold messages for a member of a group.
+    pub(crate) fn has_backlog<M: RemoteMessage>(&self, actor: &ActorRef<M>) -> bool {
+        has_backlog(&self.directory, actor.id(), Some(&[self.target_of(actor)]))
     }
 
     /// Waits until the calls that any node has accepted for a local actor are in its mailbox, and

@@ -94,6 +94,7 @@ impl Local {
 
 /// An `ActorRef` of any message type.
 pub(super) trait LocalActor: Any + Send + Sync {
+    fn id(&self) -> ActorId;
     fn is_gone(&self) -> bool;
     /// Returns whether its mailbox refuses messages, or is about to.
     fn is_stopped(&self) -> bool;
@@ -101,6 +102,10 @@ pub(super) trait LocalActor: Any + Send + Sync {
 }
 
 impl<M: Send + 'static> LocalActor for ActorRef<M> {
+    fn id(&self) -> ActorId {
+        ActorRef::id(self)
+    }
+
     fn is_gone(&self) -> bool {
         ActorRef::is_gone(self)
     }

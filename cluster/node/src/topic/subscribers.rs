@@ -169,7 +169,8 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Counted<T> {
         let Subscribers { groups, relay, .. } = &*self.subscribers;
 
         // A node cannot confirm its messages while a slow subscriber holds up the relay.
-        let is_busy = || intake.has_messages() || relay.queue_depth() > 0;
+        let is_busy =
+            || groups.has_backlog(relay) || relay.queue_depth() > 0 || intake.has_messages();
         tokio::select! {
             biased;
             () = groups.flush_tells(relay) => {}

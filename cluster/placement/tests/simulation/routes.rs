@@ -10,7 +10,7 @@ use treewarden_cluster::groups::{GroupError, WaitLimits};
 use treewarden_cluster::membership::Metadata;
 use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::Routing;
+use treewarden_runtime::{Mailbox, Routing, SpawnOptions};
 use treewarden_supervisor::{Backoff, Child, Supervisor};
 
 use super::cluster::{Cluster, Kind, SECOND};
@@ -127,6 +127,94 @@ fn drain_handles_the_backlog_of_a_remote_reference() {
         worker.closed().await;
     });
     cluster.until_counted(1500);
+}
+
+#[test]
+fn stop_waits_for_a_backlog_behind_a_mailbox_that_runs_empty() {
+    for does_node_leave in [false, true] {
+        let mut cluster = three_idle_nodes();
+        let (node, worker) = cluster.on(1, async |program| {
+            let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
+            let worker = Worker(program.journal);
+            let worker = program.node.system().spawn_with(options, worker).unwrap();
+            program.node.expose("draining", &worker).unwrap();
+            (program.node.id(), worker)
+        });
+
+        // The worker empties its mailbox after each pause. The pauses add up to seven seconds.
+        cluster.on(0, async move |program| {
+            let remote = program.node.remote(&node, "draining");
+            for pause_ms in [3, 11, 1, 28].repeat(160) {
+                let pause = Duration::from_millis(pause_ms);
+                remote.tell(Job::Sleep(pause)).await.unwrap();
+                for _ in 0..4 {
+                    remote.tell(Job::Count).await.unwrap();
+                }
+            }
+        });
+        cluster.on(1, async move |program| {
+            if does_node_leave {
+                program.node.shutdown().await;
+            }
+            worker.drain();
+            worker.closed().await;
+        });
+        cluster.until_counted(4 * 4 * 160);
+    }
+}
+
+#[test]
+fn drain_does_not_wait_for_the_backlog_of_a_successor() {
+    let mut cluster = three_idle_nodes();
+    let (node, earlier) = cluster.on(1, async |program| {
+        let [earlier, successor] = [(); 2].map(|()| {
+            let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
+            let worker = Worker(program.journal.clone());
+            program.node.system().spawn_with(options, worker).unwrap()
+        });
+        program.node.expose("desk", &earlier).unwrap();
+        program.node.withdraw("desk");
+        program.node.expose("desk", &successor).unwrap();
+        (program.node.id(), earlier)
+    });
+
+    cluster.on(0, async move |program| {
+        let remote = program.node.remote(&node, "desk");
+        for _ in 0..10 {
+            remote.tell(Job::Sleep(3600 * SECOND)).await.unwrap();
+        }
+    });
+    cluster.on(1, async move |_| {
+        earlier.drain();
+        timeout(4 * SECOND, earlier.closed()).await.unwrap();
+    });
+}
+
+#[test]
+fn other_nodes_avoid_an_actor_that_is_stopped_during_its_backoff() {
+    let mut cluster = three_idle_nodes();
+    cluster.on(1, async |program| {
+        let journal = program.journal;
+        let child = Child::actor("desk", move |_| ready(Ok(Worker(journal.clone()))));
+        let child = child.backoff(Backoff::exponential(5 * SECOND, 5 * SECOND));
+        let started = program.tree.start_child(child).await.unwrap();
+        let worker = started.actor::<Job>().unwrap();
+        program.node.groups().register("desk", &worker).unwrap();
+        program.node.groups().join(WORKERS, &worker).unwrap();
+
+        worker.stop();
+        sleep(SECOND).await;
+        program.tree.terminate_child("desk").await.unwrap();
+    });
+    cluster.run_for(SECOND);
+
+    let groups = cluster.program(0).node.groups();
+    let router = groups.router(WORKERS, Routing::RoundRobin);
+    cluster.on(0, async |program| {
+        let desk = program.node.groups().named("desk");
+        desk.tell(Job::Count).await.unwrap_err();
+    });
+    count_through(&mut cluster, &router);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use std::{
 
 use tokio::sync::{Notify, oneshot};
 use treewarden_base::env::HashMap;
-use treewarden_runtime::{ActorRef, Monitor};
+use treewarden_runtime::{ActorId, ActorRef, Monitor};
 
 use super::{
     channel::{Channel, Inbound, Receiver, Start},
@@ -30,6 +30,35 @@ pub(crate) struct Exposures {
     endpoints: Mutex<HashMap<Arc<str>, Resolver>>,
     /// Notified when a name gets an actor, or its actor takes another message type.
     pub(super) added: Notify,
+    /// The number of running forwarders for each name of an actor that has any.
+    backlogs: Mutex<HashMap<Arc<str>, usize>>,
+}
+
+/// Records that messages for a name wait on this node for their mailbox, until it is dropped.
+pub(super) struct Backlog {
+    exposures: Arc<Exposures>,
+    name: Arc<str>,
+}
+
+impl Backlog {
+    pub(super) fn begin(exposures: &Arc<Exposures>, holder: &Holder) -> Self {
+        let name = holder.name.clone();
+        *exposures.backlogs.locked().entry(name.clone()).or_default() += 1;
+        Self {
+            exposures: exposures.clone(),
+            name,
+        }
+    }
+}
+
+impl Drop for Backlog {
+    fn drop(&mut self) {
+        let mut backlogs = self.exposures.backlogs.locked();
+        match backlogs.get_mut(&self.name) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => _ = backlogs.remove(&self.name),
+        }
+    }
 }
 
 /// The actor that is exposed under a name.
@@ -53,6 +82,7 @@ impl Named {
 
 /// A type-erased exposed actor.
 pub(crate) trait Exposed: Send + Sync {
+    fn id(&self) -> ActorId;
     fn is_gone(&self) -> bool;
     /// Returns the name and version of the message type.
     fn message(&self) -> (&'static str, u32);
@@ -102,6 +132,10 @@ impl Holder {
 struct Target<W, M>(ActorRef<M>, PhantomData<fn(W)>);
 
 impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
+    fn id(&self) -> ActorId {
+        self.0.id()
+    }
+
     fn is_gone(&self) -> bool {
         self.0.is_gone()
     }
@@ -125,6 +159,23 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
 }
 
 impl Exposures {
+    pub(crate) fn has_any_backlog(&self) -> bool {
+        !self.backlogs.locked().is_empty()
+    }
+
+    /// Returns whether one of `names`, or with `None` any name, has a [`Backlog`] for `actor`.
+    pub(crate) fn has_backlog(&self, actor: ActorId, names: Option<&[String]>) -> bool {
+        let is_listed = |name: &str| names.is_none_or(|names| names.iter().any(|own| own == name));
+
+        // The backlog of a withdrawn name stays with its actor until another one takes the name.
+        let has_passed = |name: &str| self.find(name).is_some_and(|holder| holder.id() != actor);
+
+        let waiting = Vec::from_iter(self.backlogs.locked().keys().cloned());
+        waiting
+            .iter()
+            .any(|name| is_listed(name) && !has_passed(name))
+    }
+
     /// Exposes `target` as `name`. A name is free again once its actor is gone.
     pub(crate) fn insert<W: RemoteMessage, M: From<W> + Send + 'static>(
         &self,

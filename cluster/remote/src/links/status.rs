@@ -2,6 +2,7 @@
 
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::NodeId;
+use treewarden_runtime::ActorId;
 
 use super::{Links, Shared};
 use crate::lane::Lane;
@@ -50,5 +51,18 @@ impl Shared {
         let callers = self.callers.locked();
         let is_caller = |lane| callers.contains_key(&(node.clone(), lane));
         Lane::ALL.into_iter().any(is_caller)
+    }
+
+    /// Returns whether received messages wait on this node for the mailbox of any actor.
+    #[doc(hidden)]
+    pub fn has_any_backlog(&self) -> bool {
+        self.exposures.has_any_backlog()
+    }
+
+    /// Returns whether received messages wait on this node for the mailbox of `actor`. `names` are
+    /// those that it has had, or `None` if they are unknown.
+    #[doc(hidden)]
+    pub fn has_backlog(&self, actor: ActorId, names: Option<&[String]>) -> bool {
+        self.exposures.has_backlog(actor, names)
     }
 }

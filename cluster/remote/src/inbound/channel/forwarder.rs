@@ -34,7 +34,7 @@ use crate::{
     counters::LinkCount,
     credit::{Returns, Window},
     frame::Frame,
-    inbound::{Answering, endpoint::Endpoint, receipts::Outcome},
+    inbound::{Answering, endpoint::Endpoint, exposed::Backlog, receipts::Outcome},
 };
 use treewarden_base::sync::MutexExt;
 
@@ -140,9 +140,13 @@ impl<M: Send + 'static> Forwarder<M> {
             return None;
         }
         self.is_at_work.store(true, Ordering::Relaxed);
+        let mailbox = state.backlog.front().map(|first| first.mailbox.clone());
         drop(state);
         self.common.locked().at_work += 1;
-        Some(Box::pin(self.clone().forward()))
+
+        let holder = mailbox.as_ref().and_then(|mailbox| mailbox.holder.as_ref());
+        let backlog = holder.map(|holder| Backlog::begin(&self.answering.exposures, holder));
+        Some(Box::pin(self.clone().forward(backlog)))
     }
 
     /// Returns the credit that was granted since the last call.
@@ -195,7 +199,7 @@ impl<M: Send + 'static> Forwarder<M> {
 // The forwarding task.
 impl<M: Send + 'static> Forwarder<M> {
     /// Empties the backlog into the mailbox.
-    async fn forward(self: Arc<Self>) {
+    async fn forward(self: Arc<Self>, _backlog: Option<Backlog>) {
         loop {
             let next = {
                 let mut state = self.state.locked();
