@@ -197,8 +197,8 @@ impl Child {
     ///   [tasks](treewarden_runtime::Context::pipe), and exits. Queued and stashed messages are
     ///   kept for the next incarnation. A ractor actor refuses new messages and handles its queue.
     /// - **Timers and [streams](treewarden_runtime::Context::attach) end with the incarnation.**
-    ///   Their queued messages become dead letters, because the successor attaches its own source.
-    ///   To keep the items, let a task outside the actor tell them.
+    ///   The queued messages of timers become dead letters. The actor stops reading its streams,
+    ///   and exits when it has handled their queued items and the messages ahead of those.
     /// - **A slow task defers the recycling of its actor.** After three seconds, the actor logs a
     ///   warning and handles messages again. It exits as soon as none of its tasks runs.
     /// - **A future starts again from its beginning.** A task is

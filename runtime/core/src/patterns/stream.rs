@@ -19,6 +19,7 @@ use treewarden_base::sync::MutexExt;
 
 use crate::actor::Actor;
 use crate::actor::cell::poll_budget::YieldNow;
+use crate::actor::cell::stream_gate::{StreamGate, Unhandled};
 use crate::actor::context::Context;
 use crate::actor::intake::Intake;
 use crate::actor::reference::ActorRef;
@@ -42,7 +43,8 @@ impl<A: Actor> Context<A> {
     /// capacity, is never shed, and comes after the items.
     ///
     /// The stream is dropped when the incarnation ends; what it has put into the mailbox by then is
-    /// not handled by the next one. A stream that panics has ended.
+    /// not handled by the next one. An actor that is recycled first stops reading its streams, as
+    /// under backpressure, and handles the items that it has read. A stream that panics has ended.
     ///
     /// ```
     /// # use treewarden_runtime::{Actor, Context, Failure, System, of_receiver};
@@ -114,10 +116,19 @@ impl<A: Actor> Context<A> {
         }));
         let drain_hold = Arc::downgrade(&hold);
 
+        let gate = self.cell.core.make_stream_gate(&|| {
+            let cell = Arc::downgrade(&self.cell);
+            Arc::new(StreamGate::new(Box::new(move || {
+                if let Some(cell) = cell.upgrade() {
+                    cell.queue.signal().wake();
+                }
+            })))
+        });
+
         let attached = OwnedTask::spawn(&self.cell, |attached| async move {
             // This is dropped after the flow, whose destructor queues the waiting item.
             let _hold = hold;
-            flow(&to, stream.as_mut(), &mut *message, &attached).await;
+            flow(&to, stream.as_mut(), &mut *message, &attached, &gate).await;
         });
         Attachment {
             attached,
@@ -173,22 +184,23 @@ async fn flow<M, S>(
     to: &ActorRef<M>,
     mut stream: Pin<&mut S>,
     mut message: impl FnMut(Option<S::Item>) -> M,
-    attached: &Arc<OwnedTask>,
+    attached: &OwnedTask,
+    gate: &Arc<StreamGate>,
 ) where
     M: Send + 'static,
     S: Stream,
 {
-    let (_on_drop, items_have_left) = oneshot::channel();
-    let items: Arc<dyn Reservation> = Arc::new(Items {
-        incarnation: attached.incarnation(),
-        _on_drop,
-    });
+    let (on_drop, items_have_left) = oneshot::channel();
+    let on_drop = Arc::new(on_drop);
 
-    let end = loop {
+    let (end, unhandled) = loop {
         // Yield cooperatively, because the stream and the mailbox may both always be ready. A detach
         // can end this task at any yield, so the task holds no item here.
         consume_budget().await;
-        let item = next_item(stream.as_mut(), to).await;
+        gate.wait_while_held().await;
+        let Some(Read { item, unhandled }) = next_item(stream.as_mut(), to, gate).await else {
+            return;
+        };
         let is_end = item.is_none();
 
         // A panic of `message` fails the actor, because there is no message to send.
@@ -201,12 +213,17 @@ async fn flow<M, S>(
             }
         };
         if is_end {
-            break message;
+            break (message, unhandled);
         }
+        let reservation: Arc<dyn Reservation> = Arc::new(Item {
+            incarnation: attached.incarnation(),
+            _unhandled: unhandled,
+            _on_drop: Some(on_drop.clone()),
+        });
 
         // The mailbox runs the user's functions for a key and a weight.
         let told = {
-            let mut telling = pin!(tell_item(to, message, &items));
+            let mut telling = pin!(tell_item(to, message, &reservation));
             poll_fn(|cx| match panics::contain(|| telling.as_mut().poll(cx)) {
                 Ok(polled) => polled.map(Ok),
                 Err(panic) => Poll::Ready(Err(panic)),
@@ -230,35 +247,54 @@ async fn flow<M, S>(
     };
 
     // The end must not overtake the items, which a reserved slot would do in some mailboxes.
-    drop(items);
+    drop(on_drop);
     if to.cell.queue.serves_reserved_first() {
         let _ = items_have_left.await;
     }
-    push_beyond_capacity(to, end, attached.clone());
+    let reservation = Arc::new(Item {
+        incarnation: attached.incarnation(),
+        _unhandled: unhandled,
+        _on_drop: None,
+    });
+    push_beyond_capacity(to, end, reservation);
 }
 
-/// Returns the next item. A stream that panics has ended.
+/// The result of reading a stream.
+struct Read<T> {
+    /// `None` at the end of the stream.
+    item: Option<T>,
+    unhandled: Unhandled,
+}
+
+/// Reads the next item, or returns `None` if the gate is closed. A stream that panics has ended.
 fn next_item<'a, M: Send + 'static, S: Stream>(
     mut stream: Pin<&'a mut S>,
     to: &'a ActorRef<M>,
-) -> impl Future<Output = Option<S::Item>> + 'a {
+    gate: &'a Arc<StreamGate>,
+) -> impl Future<Output = Option<Read<S::Item>>> + 'a {
     poll_fn(move |cx| {
-        panics::contain(|| stream.as_mut().poll_next(cx)).unwrap_or_else(|_| {
+        let Some(unhandled) = gate.enter() else {
+            return Poll::Ready(None);
+        };
+        let polled = panics::contain(|| stream.as_mut().poll_next(cx)).unwrap_or_else(|_| {
             tracing::error!(path = %to.path(), "a stream attached to this actor panicked; it has ended");
             Poll::Ready(None)
-        })
+        });
+        polled.map(|item| Some(Read { item, unhandled }))
     })
 }
 
-/// The reservation that the items of a stream share. It ties them to their incarnation, so that its
-/// successor discards them.
-struct Items {
+/// The reservation of an item, or of the end of a stream. It ties the message to its incarnation,
+/// so that a renewal waits for it, and the successor of any other exit discards it.
+struct Item {
     incarnation: u64,
-    /// It is dropped when the stream has ended, and its last item has left the mailbox.
-    _on_drop: oneshot::Sender<()>,
+    _unhandled: Unhandled,
+    /// The items share it, so it is dropped when the stream has ended, and its last item has left
+    /// the mailbox.
+    _on_drop: Option<Arc<oneshot::Sender<()>>>,
 }
 
-impl Reservation for Items {
+impl Reservation for Item {
     fn incarnation(&self) -> u64 {
         self.incarnation
     }
@@ -277,11 +313,11 @@ fn context_of(reservation: Arc<dyn Reservation>) -> MessageContext {
 async fn tell_item<M: Send + 'static>(
     to: &ActorRef<M>,
     message: M,
-    items: &Arc<dyn Reservation>,
+    reservation: &Arc<dyn Reservation>,
 ) -> Result<(), TellError<M>> {
     struct Guard<'a, M: Send + 'static> {
         to: &'a ActorRef<M>,
-        items: &'a Arc<dyn Reservation>,
+        reservation: &'a Arc<dyn Reservation>,
         tell: Option<Tell<'a, M>>,
     }
 
@@ -291,7 +327,7 @@ async fn tell_item<M: Send + 'static>(
             let is_waiting = self.tell.as_ref().is_some_and(Tell::is_waiting);
             match self.tell.take().and_then(Tell::cancel) {
                 Some(unsent) if is_waiting => {
-                    push_beyond_capacity(self.to, unsent, self.items.clone());
+                    push_beyond_capacity(self.to, unsent, self.reservation.clone());
                 }
                 Some(unsent) => _ = discard(self.to, TellError::Full(unsent)),
                 None => {}
@@ -301,10 +337,10 @@ async fn tell_item<M: Send + 'static>(
 
     let mut guard = Guard {
         to,
-        items,
+        reservation,
         tell: None,
     };
-    let tell = to.tell_with(message, context_of(items.clone()));
+    let tell = to.tell_with(message, context_of(reservation.clone()));
     guard.tell.insert(tell).await
 }
 

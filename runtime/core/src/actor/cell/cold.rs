@@ -25,7 +25,7 @@ use slab::Slab;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
-use super::{Core, command};
+use super::{Core, command, stream_gate::StreamGate};
 use crate::actor::intake;
 use crate::{
     actor::{
@@ -82,6 +82,8 @@ struct ColderState {
     /// Messages that were set aside; see [`crate::patterns::stash`].
     stash: Option<Box<dyn Any + Send>>,
     tasks: Option<Arc<Tasks>>,
+    /// It exists if the current incarnation has attached a stream.
+    stream_gate: Option<Arc<StreamGate>>,
     /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor,
     /// for each subscription to a cluster topic, and for each stream that is being detached.
     intakes: Vec<Arc<intake::Signal>>,
@@ -411,6 +413,7 @@ impl Core {
             let resources = cold.colder.as_mut().map(|colder| {
                 // Idleness is only tracked for timers, which end with the incarnation.
                 colder.idle = None;
+                colder.stream_gate = None;
                 std::mem::take(&mut colder.resources)
             });
             (cold.timers.take(), resources)
@@ -468,6 +471,16 @@ impl Core {
     pub(crate) fn has_timers(&self) -> bool {
         let timers = self.cold().and_then(|cold| cold.timers.clone());
         timers.is_some_and(|timers| !timers.is_empty())
+    }
+
+    /// Returns the gate for a new stream. `create` runs under the lock if there is none.
+    pub(crate) fn make_stream_gate(&self, create: &dyn Fn() -> Arc<StreamGate>) -> Arc<StreamGate> {
+        let mut cold = self.make_cold();
+        cold.colder().stream_gate.get_or_insert_with(create).clone()
+    }
+
+    pub(super) fn stream_gate(&self) -> Option<Arc<StreamGate>> {
+        self.cold()?.colder.as_ref()?.stream_gate.clone()
     }
 
     /// Returns the task set in order to start a task, creating the set if necessary.

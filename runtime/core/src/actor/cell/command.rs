@@ -50,8 +50,8 @@ pub(super) const FAIL: u32 = 1 << 13;
 
 /// Consult the injector about each message. The bit survives restarts until it is cleared.
 pub(crate) const INJECT: u32 = 1 << 14;
-/// Stop with `Shutdown` once no task runs, for a [renewal](super::renewal). Every other request to
-/// stop takes precedence.
+/// Stop with `Shutdown` once no task runs and no item of a stream is queued, for a
+/// [renewal](super::renewal). Every other request to stop takes precedence.
 pub(crate) const RENEW: u32 = 1 << 15;
 /// A flag for `RENEW`: the tasks are slow, so the actor handles messages until they have ended.
 pub(crate) const DEFERRED: u32 = 1 << 20;

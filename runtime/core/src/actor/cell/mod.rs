@@ -71,6 +71,7 @@ mod run;
 mod serve;
 mod serve_guard;
 pub(crate) mod starter;
+pub(crate) mod stream_gate;
 pub(crate) mod thread;
 pub(crate) mod watched;
 

@@ -250,14 +250,17 @@ fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<N
     let renews = commands & (command::RENEW | command::DRAIN) == command::RENEW;
     let drains_first = commands & (command::DRAIN | command::OVERTAKES) == command::DRAIN;
     if commands & (command::STOP | command::SHUTDOWN) != 0 && !drains_first {
-        Some(Next::End)
-    } else if renews && core.running_tasks().is_none() {
-        // The flag is set here, because a drain that arrives from now on has not been performed.
-        core.send_command(command::RENEWED);
-        Some(Next::End)
-    } else if renews && commands & command::DEFERRED == 0 {
-        Some(Next::Pause)
-    } else if commands & command::REPLAY != 0 && !cell.is_turn_of_mailbox() {
+        return Some(Next::End);
+    }
+    if renews {
+        match renewal::next_step(core) {
+            renewal::Step::Exit => return Some(Next::End),
+            renewal::Step::Pause => return Some(Next::Pause),
+            renewal::Step::Serve => {}
+        }
+    }
+
+    if commands & command::REPLAY != 0 && !cell.is_turn_of_mailbox() {
         Some(Next::Replay)
     } else if commands & command::INJECT != 0 {
         // Decide here, so that a message that arrives now cannot bypass the injector.
