@@ -1,12 +1,16 @@
 //! Recycling: periodic restarts of children that have not failed.
 
+use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, mpsc};
+use std::task::{Poll, ready};
 use std::time::Duration;
 
 use crate::common::{Log, Order, actor, failing, next, puppet, settle, system};
 use tokio::time::{sleep, timeout};
-use treewarden_runtime::{Actor, ActorRef, Context, Dispatcher, Failure, Reply};
+use treewarden_runtime::{
+    Actor, ActorRef, Context, Dispatcher, ExitReason, Failure, Mailbox, Reply,
+};
 use treewarden_supervisor::{
     AutoShutdown, Backoff, Child, Due, Pool, Recycle, Report, Restart, Supervisor, Tree,
 };
@@ -597,4 +601,124 @@ async fn age_counts_from_the_end_of_a_slow_start() {
     let is_renewing = |report: &Report<_>| matches!(report, Report::Renewing { .. });
     next(&mut events, is_renewing).await;
     assert!((9 * SECOND..=10 * SECOND).contains(&started.elapsed()));
+}
+
+#[tokio::test(start_paused = true)]
+async fn stashed_messages_do_not_count_toward_the_message_limit() {
+    let busy = Child::actor("busy", |_| async {
+        let handled = Arc::default();
+        Ok(Busy { handled })
+    });
+    let busy = busy.recycle(Recycle::new().messages(1));
+    let tree = start(Supervisor::one_for_one("app").child(busy)).await;
+    let busy: ActorRef<Msg> = tree.actor("busy").expect("it is there");
+    let answer = busy.ask(Msg::Later).timeout(10 * SECOND).await;
+    assert!(answer.is_err(), "it stays in the stash");
+    assert_eq!(busy.incarnation(), 1);
+}
+
+/// What the incarnations of a [`Reader`] share.
+struct Source {
+    items: Mutex<tokio::sync::mpsc::UnboundedReceiver<u64>>,
+    /// The incarnation that has read each item.
+    read_by: Mutex<Vec<u64>>,
+    handled: Mutex<Vec<u64>>,
+}
+
+/// The stream through which one incarnation reads the source.
+struct Items(Arc<Source>, u64);
+
+impl futures_util::Stream for Items {
+    type Item = u64;
+
+    fn poll_next(self: Pin<&mut Self>, cx: &mut std::task::Context<'_>) -> Poll<Option<u64>> {
+        let Items(source, incarnation) = &*self;
+        let item = ready!(source.items.lock().unwrap().poll_recv(cx));
+        let mut read_by = source.read_by.lock().unwrap();
+        read_by.extend(item.map(|_| *incarnation));
+        Poll::Ready(item)
+    }
+}
+
+/// An actor that takes [`ITEM_TIME`] for each item of its stream, and as long for its cleanup.
+struct Reader {
+    source: Arc<Source>,
+    /// Returns the duration of the task that an item starts.
+    task_time: fn(u64) -> Option<Duration>,
+}
+
+const ITEM_TIME: Duration = Duration::from_millis(50);
+
+impl Actor for Reader {
+    type Msg = Option<u64>;
+    type Error = Failure;
+
+    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        cx.attach(Items(self.source.clone(), cx.incarnation()), |item| item);
+        Ok(())
+    }
+
+    async fn handle(&mut self, item: Option<u64>, cx: &mut Context<Self>) -> Result<(), Failure> {
+        let item = item.expect("the stream has no end");
+        let read_by = self.source.read_by.lock().unwrap()[item as usize];
+        assert_eq!(read_by, cx.incarnation());
+
+        sleep(ITEM_TIME).await;
+        self.source.handled.lock().unwrap().push(item);
+        if let Some(time) = (self.task_time)(item) {
+            cx.spawn(sleep(time)).await;
+        }
+        Ok(())
+    }
+
+    async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
+        sleep(ITEM_TIME).await;
+    }
+}
+
+/// Sends items at this interval to a reader that is due each second. Checks that it handles all of
+/// them in order, and returns its last incarnation.
+async fn read_while_recycling(interval: Duration, task_time: fn(u64) -> Option<Duration>) -> u64 {
+    const COUNT: u64 = 200;
+
+    let (sender, items) = tokio::sync::mpsc::unbounded_channel();
+    let source = Arc::new(Source {
+        items: Mutex::new(items),
+        read_by: Mutex::default(),
+        handled: Mutex::default(),
+    });
+    let for_reader = source.clone();
+    let reader = Child::actor("reader", move |_| {
+        let source = for_reader.clone();
+        async move { Ok(Reader { source, task_time }) }
+    });
+    let reader = reader.mailbox(Mailbox::bounded(8));
+    let reader = reader.recycle(Recycle::new().age(SECOND));
+    let tree = start(Supervisor::one_for_one("app").child(reader)).await;
+
+    for item in 0..COUNT {
+        sender.send(item).unwrap();
+        sleep(interval).await;
+    }
+    sleep(30 * SECOND).await;
+    assert_eq!(*source.handled.lock().unwrap(), Vec::from_iter(0..COUNT));
+    assert_eq!(tree.system().dead_letters().total(), 0);
+    let read_by = source.read_by.lock().unwrap();
+    *read_by.last().unwrap()
+}
+
+#[tokio::test(start_paused = true)]
+async fn recycled_actor_handles_the_items_that_it_has_read() {
+    // The mailbox is either always full, or mostly empty.
+    for interval in [Duration::ZERO, ITEM_TIME * 5 / 4] {
+        assert!(read_while_recycling(interval, |_| None).await > 3);
+        assert!(read_while_recycling(interval, |_| Some(SECOND / 2)).await > 3);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn stream_continues_if_one_of_its_last_items_defers_the_recycling() {
+    // This item is queued when the actor becomes due.
+    let task_time = |item| (item == 23).then_some(1000 * SECOND);
+    assert_eq!(read_while_recycling(Duration::ZERO, task_time).await, 1);
 }

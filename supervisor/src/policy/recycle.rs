@@ -54,7 +54,7 @@ impl Recycle {
     }
 
     /// Recycles an actor after this many messages. The count is checked once a second, so it can be
-    /// exceeded.
+    /// exceeded. A stashed message counts only when it is finally handled.
     pub fn messages(mut self, messages: u64) -> Self {
         self.messages = Some(messages.max(1));
         self

@@ -3,7 +3,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
-use treewarden_runtime::host::{Life, Observer, RestartGroup};
+use treewarden_runtime::host::{HostHandle, Life, Observer, RestartGroup};
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{AddressState, ExitReason, Failure, NodeReading, Panic};
 
@@ -234,7 +234,8 @@ impl Core {
         if child.spec().recycle().is_some()
             && let Some(host) = child.handle().kind.host()
         {
-            self.machine.note_handled_at_start(key, host.handled());
+            let handled = host.handled().saturating_sub(host.times_stashed());
+            self.machine.note_handled_at_start(key, handled);
         }
     }
 
@@ -243,6 +244,7 @@ impl Core {
             return;
         };
         let host = measured.handle().kind.host();
+        let times_stashed = host.as_ref().map_or(0, HostHandle::times_stashed);
         if host.is_some_and(|host| host.is_renewal_deferred()) {
             return self.machine.defer_renewal(child, generation);
         }
@@ -250,7 +252,8 @@ impl Core {
         let kind = &measured.handle().kind;
         let mut node = NodeReading::new(measured.handle().path().clone(), "", "");
         kind.figures(&mut node);
-        let handled = node.totals.handled;
+        // A large stash would otherwise make each successor due as soon as it has stashed it again.
+        let handled = node.totals.handled.saturating_sub(times_stashed);
         let message = move |memory| Message::Measured {
             child,
             generation,
