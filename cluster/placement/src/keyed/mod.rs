@@ -170,6 +170,10 @@ impl<M: RemoteMessage> Keyed<M> {
     /// stashed message and no unanswered ask. The stop can be a quarter of the timeout late, or
     /// later if the actor is busy with its own timers or tasks at that time.
     ///
+    /// The stop waits for the tasks that run when the actor becomes idle, and for their results, so
+    /// a task that never ends keeps its actor running. It does not wait for the results of tasks
+    /// that start later, so a chain of polling tasks does not.
+    ///
     /// By default, an idle actor keeps running.
     pub fn idle_timeout(mut self, timeout: Duration) -> Self {
         self.settings.idle_timeout = Some(capped(timeout));

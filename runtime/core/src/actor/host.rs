@@ -174,7 +174,8 @@ impl HostHandle {
     /// Requests an orderly stop before a planned restart. The next incarnation receives all
     /// unhandled messages, starting with the task results and then the stashed messages.
     ///
-    /// The actor exits when none of its tasks runs. Any other stop or drain takes precedence.
+    /// The actor exits when none of its tasks runs, and it has handled the items that it has read
+    /// from its streams. Any other stop or drain takes precedence.
     pub fn renew(&self) {
         self.target.renew();
     }
@@ -265,6 +266,18 @@ impl HostHandle {
         self.target.times_stashed()
     }
 
+    /// Marks the tasks that run now, for [`has_marked_tasks`](Self::has_marked_tasks).
+    #[doc(hidden)]
+    pub fn mark_tasks(&self) {
+        self.target.mark_tasks();
+    }
+
+    /// Returns whether a task that ran at the last [`mark_tasks`](Self::mark_tasks) still runs.
+    #[doc(hidden)]
+    pub fn has_marked_tasks(&self) -> bool {
+        self.target.has_marked_tasks()
+    }
+
     /// Whether its incarnation has a timer that is still to fire.
     pub fn has_timers(&self) -> bool {
         self.target.has_timers()
@@ -311,6 +324,8 @@ pub(crate) trait Hosted: Send + Sync {
     fn mailbox_load(&self) -> MailboxLoad;
     fn handled(&self) -> u64;
     fn times_stashed(&self) -> u64;
+    fn mark_tasks(&self);
+    fn has_marked_tasks(&self) -> bool;
     fn has_timers(&self) -> bool;
     fn reference(self: Arc<Self>) -> Box<dyn Any + Send>;
     fn path(&self) -> Arc<str>;
@@ -468,6 +483,17 @@ impl<M: Send + 'static> Hosted for Cell<M> {
 
     fn times_stashed(&self) -> u64 {
         Cell::times_stashed(self)
+    }
+
+    fn mark_tasks(&self) {
+        if let Some(tasks) = self.core.running_tasks() {
+            tasks.mark();
+        }
+    }
+
+    fn has_marked_tasks(&self) -> bool {
+        let tasks = self.core.running_tasks();
+        tasks.is_some_and(|tasks| tasks.has_marked())
     }
 
     fn has_timers(&self) -> bool {

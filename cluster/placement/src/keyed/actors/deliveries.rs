@@ -212,14 +212,17 @@ impl<M: RemoteMessage> Actors<M> {
         self.discard(key, call, reason);
     }
 
-    /// Marks the key as stalled once its mailbox has not shrunk for the timeout. The time of a
-    /// handover does not count.
+    /// Marks the key as stalled once its mailbox has made no progress for the timeout. The time of
+    /// a handover does not count.
     async fn stall(&self, key: &str, actor: &ActorRef<M>) {
         self.predecessors.wait_for(key).await;
         loop {
             let queued = actor.queue_depth();
+            let consumed = actor.consumed();
             sleep(self.settings.stall_timeout).await;
-            if actor.queue_depth() >= queued {
+
+            // The depth alone shows no progress if other senders refill each free slot.
+            if actor.queue_depth() >= queued && actor.consumed() <= consumed {
                 break;
             }
         }
@@ -257,6 +260,7 @@ impl<M: RemoteMessage> Actors<M> {
         let entry = state.entries.get_mut(key)?;
         entry.is_receiving = true;
         entry.called_at = Instant::now();
+        entry.has_been_idle = false;
         entry.progress.note_call();
         if replies.strong_count() > 0 {
             // Removing the answered ones only before the list would grow keeps the cost constant.

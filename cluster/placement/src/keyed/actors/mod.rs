@@ -80,6 +80,8 @@ struct Entry<M> {
     identity: usize,
     open_replies: Vec<Weak<OpenReplies>>,
     called_at: Instant,
+    /// Whether a sweep has found the actor idle since that call, and has marked its tasks.
+    has_been_idle: bool,
     is_receiving: bool,
     /// Present during a start or a cleanup. Dropping it cancels the time limit.
     timer: Option<oneshot::Sender<()>>,
@@ -327,10 +329,22 @@ impl<M: Send + 'static> Actors<M> {
 
     // Stops.
 
-    /// Stops the actors that have no work, and have had no call for `idle_time`.
+    /// Stops the actors that have no work, and have had no call for `idle_time`, once the tasks that
+    /// ran at that point have ended.
     pub(super) fn stop_idle(&self, idle_time: Duration) {
         self.stop_where(|entry, now| {
-            now.duration_since(entry.called_at) >= idle_time && !entry.has_work(now)
+            if now.duration_since(entry.called_at) < idle_time || entry.has_work(now) {
+                return false;
+            }
+
+            // Later tasks do not count, because an actor that polls always has one.
+            if !std::mem::replace(&mut entry.has_been_idle, true) {
+                entry.host.mark_tasks();
+            }
+
+            // The work is read again, because a task delivers its result just before it stops
+            // counting.
+            !entry.host.has_marked_tasks() && !entry.has_work(now)
         });
     }
 
@@ -430,6 +444,7 @@ impl<M: Send + 'static> Entry<M> {
             identity: 0,
             open_replies: Vec::new(),
             called_at: Instant::now(),
+            has_been_idle: false,
             is_receiving: false,
             timer: None,
             has_timed_out: false,

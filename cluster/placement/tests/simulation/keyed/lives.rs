@@ -209,6 +209,36 @@ fn actor_with_an_unanswered_ask_is_not_idle() {
 }
 
 #[test]
+fn idle_stop_waits_for_the_results_of_running_tasks() {
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND));
+    game.on(0, async |rooms| {
+        let room = rooms.of("a");
+        room.tell(Msg::Poll).await.unwrap();
+        room.tell(Msg::Pipe(3 * SECOND, 1)).await.unwrap();
+        room.tell(Msg::Pipe(20 * SECOND, 2)).await.unwrap();
+
+        // The actor still answers, and the task of a later call counts too.
+        sleep(2 * SECOND).await;
+        let answer = room.ask(Msg::Locate).timeout(SECOND / 2).await;
+        assert_eq!(answer, Ok(0));
+        room.tell(Msg::Pipe(22 * SECOND, 3)).await.unwrap();
+    });
+    game.cluster.run_for(24 * SECOND);
+    assert_eq!(game.notes("a"), [1, 2, 3]);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
+
+#[test]
+fn actor_with_a_chain_of_tasks_stops_when_idle() {
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND));
+    game.on(0, async |rooms| {
+        rooms.of("a").tell(Msg::Poll).await.unwrap()
+    });
+    game.cluster.run_for(2 * SECOND);
+    assert_eq!(game.gauge(0, "keyed_actors"), 0);
+}
+
+#[test]
 fn actor_with_a_periodic_timer_stops_when_idle() {
     let mut game = Game::alone(|keyed| keyed.idle_timeout(4 * SECOND));
     game.on(0, async |rooms| {

@@ -74,6 +74,26 @@ fn busy_key_does_not_wait_for_itself() {
 }
 
 #[test]
+fn key_whose_mailbox_other_senders_refill_is_not_stalled() {
+    let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(4)).stall_timeout(SECOND));
+    game.on(0, async |rooms| {
+        let room = rooms.of("a");
+        let own = room.ask(Msg::Myself).await.unwrap();
+        for _ in 0..40 {
+            let own = own.clone();
+            tokio::spawn(async move { own.tell(Msg::Sleep(SECOND / 10)).await.unwrap() });
+        }
+        sleep(SECOND / 10).await;
+
+        room.tell(Msg::Note(1)).await.unwrap();
+        sleep(2 * SECOND).await;
+        room.tell(Msg::Note(2)).await.unwrap();
+        assert_eq!(room.ask(Msg::Locate).await, Ok(0));
+    });
+    assert_eq!(game.notes("a"), [1, 2]);
+}
+
+#[test]
 fn hung_actor_refuses_calls_and_delays_no_other_key() {
     let mut game = Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(4)).stall_timeout(SECOND));
     game.on(0, async |rooms| {

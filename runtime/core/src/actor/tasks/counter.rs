@@ -4,13 +4,14 @@ use std::{
     future::poll_fn,
     pin::{Pin, pin},
     sync::{
-        Arc,
+        Arc, Mutex,
         atomic::{AtomicU64, AtomicUsize, Ordering},
     },
     task::Context,
 };
 
 use tokio::sync::{Notify, futures::Notified};
+use treewarden_base::sync::MutexExt;
 
 use crate::{
     actor::{
@@ -25,17 +26,29 @@ const TASKS_MAX: usize = 64;
 
 /// The tasks of an address.
 pub(crate) struct Tasks {
+    /// It changes only under the lock of `mark`.
     running: AtomicUsize,
+    mark: Mutex<Mark>,
     max: AtomicUsize,
     started: AtomicU64,
     ended: Notify,
     probed: Notify,
 }
 
+/// The last call of [`Tasks::mark`].
+#[derive(Default)]
+struct Mark {
+    /// The number of calls so far.
+    number: u64,
+    /// How many of the tasks that ran at the last call still run.
+    running: usize,
+}
+
 impl Default for Tasks {
     fn default() -> Self {
         Self {
             running: AtomicUsize::new(0),
+            mark: Mutex::default(),
             max: AtomicUsize::new(TASKS_MAX),
             started: AtomicU64::new(0),
             ended: Notify::new(),
@@ -47,6 +60,17 @@ impl Default for Tasks {
 impl Tasks {
     pub(crate) fn running(&self) -> usize {
         self.running.load(Ordering::SeqCst)
+    }
+
+    /// Marks the tasks that run now.
+    pub(crate) fn mark(&self) {
+        let mut mark = self.mark.locked();
+        mark.number += 1;
+        mark.running = self.running();
+    }
+
+    pub(crate) fn has_marked(&self) -> bool {
+        self.mark.locked().running > 0
     }
 
     /// Returns the maximum number of concurrent tasks.
@@ -108,8 +132,12 @@ impl Tasks {
     }
 
     pub(super) fn enter(self: &Arc<Self>) -> Entered {
+        let mark = self.mark.locked();
         self.running.fetch_add(1, Ordering::SeqCst);
-        Entered(self.clone())
+        Entered {
+            tasks: self.clone(),
+            earlier_marks: mark.number,
+        }
     }
 
     /// Returns the identity of a new task for the deadlock detector.
@@ -149,17 +177,25 @@ impl Tasks {
 }
 
 /// A guard that counts as one running task.
-pub(super) struct Entered(Arc<Tasks>);
+pub(super) struct Entered {
+    tasks: Arc<Tasks>,
+    earlier_marks: u64,
+}
 
 impl Entered {
     pub(super) fn tasks(&self) -> &Arc<Tasks> {
-        &self.0
+        &self.tasks
     }
 }
 
 impl Drop for Entered {
     fn drop(&mut self) {
-        self.0.running.fetch_sub(1, Ordering::SeqCst);
-        self.0.ended.notify_waiters();
+        let mut mark = self.tasks.mark.locked();
+        self.tasks.running.fetch_sub(1, Ordering::SeqCst);
+        if mark.number > self.earlier_marks {
+            mark.running -= 1;
+        }
+        drop(mark);
+        self.tasks.ended.notify_waiters();
     }
 }
