@@ -51,8 +51,7 @@ const PREFIX: &str = "~drain";
 /// below the default shutdown timeout of a child.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How long a node that leaves waits for its members, if messages wait on this node. Its deferred
-/// tells have as long again.
+/// How long a node that leaves waits for its members, if messages wait on this node.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The time for the messages of a node that cannot confirm them.
@@ -392,27 +391,8 @@ pub(super) async fn follow(
 pub(crate) struct Leaving(Arc<Directory>);
 
 impl Leaving {
-    /// Announces that this node leaves, and waits for the messages that others have accepted. It
-    /// then waits for its own deferred tells, which need its links.
+    /// Announces that this node leaves, and waits for the messages that others have accepted.
     pub(crate) async fn announce(directory: &Arc<Directory>) -> Option<Self> {
-        let leaving = Self::stop_intake(directory).await;
-
-        let deadline = Instant::now() + LEAVE_TIMEOUT;
-        while directory.deferred.count() > 0 {
-            if Instant::now() >= deadline {
-                tracing::warn!(
-                    tells = directory.deferred.count(),
-                    "this node leaves although its tells to a singleton have not reached the next \
-                     holder within {LEAVE_TIMEOUT:?}; they become dead letters"
-                );
-                break;
-            }
-            sleep(CHECK_INTERVAL).await;
-        }
-        leaving
-    }
-
-    async fn stop_intake(directory: &Arc<Directory>) -> Option<Self> {
         let actors = directory.local_actors();
         if actors.is_empty() {
             return None;

@@ -15,10 +15,7 @@ use treewarden_base::task;
 use treewarden_runtime::{ActorRef, System, plumbing::Intake};
 
 use super::{
-    calls::{
-        deferred::{DeferredTells, HANDOVER_PREFIX, handover_group},
-        hints::Hints,
-    },
+    calls::hints::Hints,
     drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks, Targets},
@@ -40,7 +37,6 @@ pub(crate) struct Directory {
     generation: AtomicU64,
     pub(super) watches: Watches,
     pub(super) hints: Hints,
-    pub(super) deferred: Arc<DeferredTells>,
     targets: Targets,
     links: Weak<LinksShared>,
     pub(super) counters: Arc<LinkCounters>,
@@ -167,7 +163,6 @@ impl Directory {
             generation: AtomicU64::new(0),
             watches: Watches::new(),
             hints: Hints::default(),
-            deferred: Arc::default(),
             targets: Targets::new(system.clone()),
             counters: links
                 .upgrade()
@@ -199,7 +194,7 @@ impl Directory {
     /// Returns all groups, each with the node name of each of its actors.
     pub(crate) fn nodes_of_groups(&self) -> BTreeMap<String, Vec<String>> {
         let mut groups = self.locked().replica.nodes_of_groups();
-        groups.retain(|group, _| !announces_stops(group));
+        groups.remove(STOPPED);
         groups
     }
 
@@ -266,15 +261,6 @@ impl Directory {
     pub(super) fn links(&self) -> Option<Arc<LinksShared>> {
         self.links.upgrade()
     }
-
-    pub(super) fn system(&self) -> &System {
-        self.targets.own_system()
-    }
-}
-
-/// Returns whether a group only announces stops. Applications and operators do not see such groups.
-pub(super) fn announces_stops(group: &str) -> bool {
-    group == STOPPED || group.starts_with(HANDOVER_PREFIX)
 }
 
 /// This node's view of the cluster-wide names and groups, returned by
@@ -453,14 +439,12 @@ impl ClusterGroups {
     }
 
     /// Removes the name of a singleton that is about to stop. The next holder waits for that stop, so
-    /// the actor's own calls to the name and the tells of handlers do not wait for the next holder.
+    /// the actor's own calls to the name do not wait for the next holder.
     #[doc(hidden)]
     pub fn unregister_singleton<M: RemoteMessage>(&self, name: &str, actor: &ActorRef<M>) {
         let target = self.target_of(actor);
         self.directory.with(|state| {
             if state.locals.contains_key(&target) {
-                // If the directory is full, those tells wait.
-                let _ = state.replica.join(&handover_group(name), &target);
                 let singleton = LocalSingleton {
                     target,
                     has_withdrawn: true,

@@ -34,10 +34,6 @@ impl Targets {
         }
     }
 
-    pub(super) fn own_system(&self) -> &System {
-        &self.own
-    }
-
     pub(super) fn of<M: Send + 'static>(&self, actor: &ActorRef<M>) -> String {
         // Exactly the clones of a system share its registry.
         let is_its_system = |system: &System| ptr::eq(system.registry(), actor.system().registry());

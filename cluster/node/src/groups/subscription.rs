@@ -11,7 +11,7 @@ use std::{
 use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 
-use super::{change::Change, handle::announces_stops};
+use super::{change::Change, drain::STOPPED};
 
 /// The number of unread changes that a subscriber may have even if the directory is empty.
 const UNREAD_MIN: usize = 1024;
@@ -95,7 +95,7 @@ impl Drop for Subscribers {
 }
 
 fn announces_a_stop(change: &Change) -> bool {
-    matches!(change, Change::Joined { group, .. } | Change::Left { group, .. } if announces_stops(group))
+    matches!(change, Change::Joined { group, .. } | Change::Left { group, .. } if group == STOPPED)
 }
 
 /// A subscription to changes of names and groups. Drop it to unsubscribe.

@@ -72,11 +72,11 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   for up to 2 of those seconds. Its stop waits for the other tasks, but drops their results. To
 ///   handle those too, [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also
 ///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
-/// - A handler's tell does not wait for a handover, because its node keeps the message for the next
-///   holder. Singletons can therefore tell each other while they finish their calls, on any nodes.
-/// - An ask and a task's tell do wait for the next holder. If the old holder waits for that caller,
-///   the handover exceeds its time, so give such an ask a short timeout. A node that stops or leaves
-///   hands over its singletons one at a time, in reverse start order.
+/// - Other actors' calls wait for the next holder. If the old holder waits for such a caller, the
+///   handover exceeds its time, so give that call a short timeout.
+/// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
+///   They can therefore tell each other while they finish their calls. Singletons of two nodes that
+///   stop at the same time cannot.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
 ///   own node, because such a tell goes directly into the mailbox. Its caller then gets `NoReply`.
 ///   To pass on a request whose reply the singleton defers, ask the singleton and relay the answer.

@@ -2,7 +2,6 @@
 
 mod ask;
 mod blocking;
-pub(super) mod deferred;
 pub(super) mod hints;
 pub(crate) mod keyed;
 mod monitor;
@@ -106,12 +105,7 @@ impl ClusterGroups {
     /// to the next holder. An ask that may have been handled is never repeated, and
     /// [`is_safe_to_retry`](crate::remote::RemoteAskError::is_safe_to_retry) is false for its error.
     ///
-    /// A handler's tell does not wait for the handover of a singleton. This node keeps the message
-    /// within the same limits, and sends it to the next holder before its later calls. If there is
-    /// no next holder in time, the message becomes a dead letter.
-    ///
-    /// To make the second attempt of an ask possible, it is encoded even if the holder is on this
-    /// node.
+    /// To make that second attempt possible, an ask is encoded even if the holder is on this node.
     ///
     /// # Examples
     ///

@@ -1,6 +1,6 @@
 //! Calls to the current holder of a name.
 //!
-//! A call waits in its caller's task, unless it is a [deferred](super::deferred) tell. It is sent
+//! A call waits in its caller's task, so there is no buffer whose messages could be lost. It is sent
 //! only over an established link. Otherwise, a call that follows a crash would be queued for a link
 //! that never opens, and would fail although the next holder could handle it.
 
@@ -19,17 +19,9 @@ use tokio::{
 };
 use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
-use treewarden_runtime::{
-    AskError, DeadLetterReason, MessageContext, TellError,
-    plumbing::guest::{self, Travelling},
-    routing::AskTerms,
-    wire,
-};
+use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms, wire};
 
-use super::{
-    ask::Question,
-    deferred::{Place, handover_group},
-};
+use super::ask::Question;
 use crate::{
     groups::{
         Address, ClusterGroups, ClusterRef, ClusterTellError, Found, drain,
@@ -67,9 +59,6 @@ impl WaitLimits {
     /// Sets how many calls of the handle and its clones can wait at once.
     ///
     /// Further calls fail immediately, as if the mailbox were full. The default is 10,000.
-    ///
-    /// In the handover of a singleton, this node also keeps up to this number of tells from handlers.
-    /// Further tells wait.
     pub fn calls(mut self, calls: usize) -> Self {
         self.calls = calls.min(Semaphore::MAX_PERMITS);
         self
@@ -90,7 +79,7 @@ pub(super) struct Named<M> {
     pub(super) name: String,
     /// The singleton or keyed set that provides the holders, if there is one with this name.
     provider: Arc<str>,
-    limits: WaitLimits,
+    wait_time: Duration,
     lookup: Mutex<Lookup<M>>,
     /// Has a permit for each further call that may wait.
     capacity: Semaphore,
@@ -134,11 +123,6 @@ impl<M: RemoteMessage> Holder<M> {
             ClusterRef::Remote(_) => None,
         }
     }
-
-    /// Returns whether the calling code runs in this holder.
-    fn is_current(&self) -> bool {
-        matches!(&self.actor, ClusterRef::Local(actor) if actor.is_current())
-    }
 }
 
 impl<M> Clone for Holder<M> {
@@ -162,14 +146,6 @@ enum NoHolder {
     ShutDown,
 }
 
-/// The place in which a call waits.
-#[derive(Clone, Copy, PartialEq)]
-enum Waiter {
-    Caller,
-    /// The task of the first deferred tell. No call is ahead of it, and it has been accepted.
-    Deferred,
-}
-
 impl<M: RemoteMessage> Named<M> {
     pub(super) fn new(
         groups: ClusterGroups,
@@ -181,7 +157,7 @@ impl<M: RemoteMessage> Named<M> {
             groups,
             name: name.to_owned(),
             provider,
-            limits,
+            wait_time: limits.time,
             lookup: Mutex::new(Lookup {
                 generation: None,
                 holder: None,
@@ -258,33 +234,10 @@ impl<M: RemoteMessage> Named<M> {
         })
     }
 
-    pub(super) fn has_deferred_tells(&self) -> bool {
-        self.groups.directory.deferred.last(&self.name).is_some()
-    }
-
-    pub(super) async fn tell(self: &Arc<Self>, message: M) -> Result<(), ClusterTellError<M>> {
-        let deadline = Instant::now() + self.limits.time;
-        self.send(message, deadline, Waiter::Caller).await
-    }
-
-    async fn send(
-        self: &Arc<Self>,
-        mut message: M,
-        mut deadline: Instant,
-        waiter: Waiter,
-    ) -> Result<(), ClusterTellError<M>> {
-        let is_handler = guest::current() != 0;
+    pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
+        let mut deadline = Instant::now() + self.wait_time;
         loop {
-            // The box keeps the future of a tell that need not wait small.
-            let deferral = async { Box::pin(self.wait_for_place()).await };
-            let found = tokio::select! {
-                biased;
-                found = self.wait_for_holder(deadline, waiter) => found,
-                Some(place) = deferral, if is_handler => {
-                    return self.defer(message, deadline, place);
-                }
-            };
-            let holder = match found {
+            let holder = match self.wait_for_holder(deadline).await {
                 Ok(holder) => holder,
                 Err(reason) => return Err(self.tell_error(reason, message)),
             };
@@ -299,7 +252,7 @@ impl<M: RemoteMessage> Named<M> {
             };
 
             // The time that the tell has waited for capacity does not count.
-            deadline = Instant::now() + self.limits.time;
+            deadline = Instant::now() + self.wait_time;
             let is_repeated = match error {
                 ClusterTellError::Local(TellError::Stopped(_) | TellError::Gone(_)) => {
                     self.is_replaced(&holder, deadline, || true).await
@@ -321,74 +274,6 @@ impl<M: RemoteMessage> Named<M> {
         }
     }
 
-    /// Waits until a handler's tell must be deferred, and takes a place for it. Returns `None` if
-    /// there is no place, or no next holder.
-    async fn wait_for_place(&self) -> Option<Place> {
-        let group = handover_group(&self.name);
-        let mut name = self.watch(Subject::Name(self.name.clone()));
-        let mut handover = self.watch(Subject::Group(group.clone()));
-
-        // The next holder may wait for this handler too, while the deferred tells fill its mailbox.
-        let must_defer = || match self.look_up() {
-            Some(_) => self.has_deferred_tells(),
-            None => !self.groups.addresses(&group).is_empty(),
-        };
-        while !must_defer() {
-            tokio::select! {
-                biased;
-                change = name.changed() => change?,
-                change = handover.changed() => change?,
-            }
-        }
-
-        if self.groups.is_deserted(&self.provider) == Some(true) {
-            return None;
-        }
-        let deferred = &self.groups.directory.deferred;
-        deferred.enter(&self.name, self.limits.calls)
-    }
-
-    /// Sends a tell from a task, after the tells that are ahead of its place.
-    fn defer(
-        self: &Arc<Self>,
-        message: M,
-        deadline: Instant,
-        mut place: Place,
-    ) -> Result<(), ClusterTellError<M>> {
-        let Some(links) = self.groups.directory.links() else {
-            return Err(self.tell_error(NoHolder::ShutDown, message));
-        };
-
-        let named = self.clone();
-        let sending = async move {
-            if let Some(previous) = place.previous.take() {
-                previous.reached().await;
-            }
-            if let Err(error) = named.send(message, deadline, Waiter::Deferred).await {
-                let system = named.groups.directory.system();
-                let path = || named.name.as_str().into();
-                let reason = if error.is_full() {
-                    DeadLetterReason::DroppedNewest
-                } else {
-                    DeadLetterReason::Stopped
-                };
-                guest::discard(
-                    system,
-                    path,
-                    error.into_message(),
-                    Travelling::default(),
-                    reason,
-                );
-            }
-            drop(place);
-        };
-
-        // The tell passes on the span of its handler.
-        let context = MessageContext::inherited().unwrap_or_default();
-        task::detach_on(links.runtime(), context.scope(sending));
-        Ok(())
-    }
-
     /// Asks the holder of the name. If the holder has not handled the request because it has
     /// stopped or has no link, waits for a holder again and repeats the request.
     ///
@@ -404,7 +289,7 @@ impl<M: RemoteMessage> Named<M> {
         // This deadline limits only the waits for a holder. The reply is awaited under `terms`,
         // which may have no deadline.
         let own_deadline = deadline_of(&terms);
-        let next_deadline = || own_deadline.unwrap_or_else(|| Instant::now() + self.limits.time);
+        let next_deadline = || own_deadline.unwrap_or_else(|| Instant::now() + self.wait_time);
         let mut deadline = next_deadline();
         let links = self
             .groups
@@ -418,7 +303,7 @@ impl<M: RemoteMessage> Named<M> {
         drop(links);
 
         loop {
-            let holder = self.wait_for_holder(deadline, Waiter::Caller).await;
+            let holder = self.wait_for_holder(deadline).await;
             let holder = holder.map_err(|reason| self.ask_error(reason))?;
             if holder.is_stopped {
                 if self.is_replaced(&holder, deadline, || true).await {
@@ -479,21 +364,9 @@ impl<M: RemoteMessage> Named<M> {
         }
     }
 
-    /// Returns a holder that is local, has an established link, or is known to be stopped. The call
-    /// stays behind the tells that were deferred before it.
-    async fn wait_for_holder(
-        self: &Arc<Self>,
-        deadline: Instant,
-        waiter: Waiter,
-    ) -> Result<Holder<M>, NoHolder> {
-        let ahead = match waiter {
-            Waiter::Caller => self.groups.directory.deferred.last(&self.name),
-            Waiter::Deferred => None,
-        };
-
-        // The deferred tells may be waiting for the holder, so its own calls cannot wait for them.
-        let is_free = |holder: &Holder<M>| ahead.is_none() || holder.is_current();
-        if let Some(holder) = self.cached().filter(needs_no_link).filter(is_free) {
+    /// Returns a holder that is local, has an established link, or is known to be stopped.
+    async fn wait_for_holder(self: &Arc<Self>, deadline: Instant) -> Result<Holder<M>, NoHolder> {
+        if let Some(holder) = self.cached().filter(needs_no_link) {
             return Ok(holder);
         }
 
@@ -512,20 +385,12 @@ impl<M: RemoteMessage> Named<M> {
         // Without its node, a blocking caller has no runtime for the timer below.
         self.groups.directory.links().ok_or(NoHolder::ShutDown)?;
 
-        let permit = (waiter == Waiter::Caller).then(|| self.capacity.try_acquire());
-        let Ok(_permit) = permit.transpose() else {
+        let Ok(_permit) = self.capacity.try_acquire() else {
             self.dial_unless_searching();
             return Err(NoHolder::TooManyCalls);
         };
-        let waiting = async {
-            if let Some(ahead) = ahead {
-                ahead.reached().await;
-            }
-            self.await_search().await
-        };
-
         // The box keeps the future of a call that need not wait small.
-        let found = Box::pin(timeout_at(deadline, waiting)).await;
+        let found = Box::pin(timeout_at(deadline, self.await_search())).await;
         found.unwrap_or(Err(NoHolder::TimedOut))
     }
 
@@ -631,7 +496,7 @@ impl<M: RemoteMessage> Named<M> {
         had_stopped: impl FnOnce() -> bool,
     ) -> bool {
         // A holder cannot stop while its own handler waits.
-        if holder.is_current() {
+        if matches!(&holder.actor, ClusterRef::Local(actor) if actor.is_current()) {
             return false;
         }
 

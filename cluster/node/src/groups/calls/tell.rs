@@ -20,8 +20,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
     /// Sends `message`. The future waits while the mailbox is full, or while a name has no holder.
     ///
     /// `Ok` means that the message is in the mailbox, or queued for the link to its node. It is
-    /// delivered at most once, so it is lost if that node crashes. In the handover of a singleton,
-    /// this node [keeps](crate::groups::ClusterGroups::named) a handler's tell for the next holder.
+    /// delivered at most once, so it is lost if that node crashes.
     ///
     /// # Errors
     ///
@@ -61,10 +60,6 @@ impl<M: RemoteMessage> ActorHandle<M> {
         match &self.0 {
             Route::Actor(actor) => actor.try_tell(message),
             Route::Name(named) => match named.running_holder() {
-                // It would overtake them.
-                Some(_) if named.has_deferred_tells() => {
-                    Err(ClusterTellError::Remote(RemoteTellError::Full(message)))
-                }
                 Some(holder) => holder.try_tell(message),
                 None => Err(self.no_receiver(message)),
             },

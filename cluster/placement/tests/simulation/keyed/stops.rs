@@ -6,7 +6,7 @@ use super::*;
 use crate::simulation::cluster::Stop;
 
 impl Game {
-    pub(super) fn add_singleton(&mut self, machine: usize, name: &'static str) {
+    fn add_singleton(&mut self, machine: usize, name: &'static str) {
         let log = self.log.clone();
         self.cluster.on(machine, async move |program| {
             let factory = move |_| Room::new(name.to_owned(), machine, log.clone());
