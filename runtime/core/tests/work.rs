@@ -1156,6 +1156,112 @@ async fn abandoned_handler_settles_its_item_in_an_unfinished_queue() {
     }
 }
 
+/// Where a worker puts its item, before a later handler blocks its thread.
+#[derive(Clone, Copy, Debug)]
+enum Place {
+    State,
+    TaskResult,
+    Stash,
+    Task,
+}
+
+/// Returns a closed queue with one item, whose worker has been abandoned in a later handler. That
+/// handler returns when the sender is dropped.
+async fn with_earlier_item(place: Place) -> (WorkQueue<u64>, mpsc::Sender<()>) {
+    struct Keeping {
+        queue: WorkQueue<u64>,
+        place: Place,
+        kept: Option<Work<u64>>,
+        released: mpsc::Receiver<()>,
+    }
+
+    enum Step {
+        Receive(Work<u64>),
+        Block(Option<Work<u64>>),
+    }
+
+    impl Actor for Keeping {
+        type Msg = Step;
+        type Error = Failure;
+
+        async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+            self.queue.pull(cx, Step::Receive);
+            Ok(())
+        }
+
+        async fn handle(&mut self, step: Step, cx: &mut Context<Self>) -> Result<(), Failure> {
+            let work = match step {
+                Step::Receive(work) => work,
+                Step::Block(_held) => {
+                    let _ = self.released.recv();
+                    return Ok(());
+                }
+            };
+
+            let mut result = None;
+            match self.place {
+                Place::State => self.kept = Some(work),
+                Place::TaskResult => result = Some(work),
+                Place::Stash => assert!(cx.stash(Step::Receive(work)).is_ok()),
+                Place::Task => {
+                    let hold = async move {
+                        let _held = work;
+                        std::future::pending().await
+                    };
+                    cx.spawn(hold).await;
+                }
+            }
+            cx.pipe(async { result }, Step::Block).await;
+            Ok(())
+        }
+    }
+
+    let queue = WorkQueue::new(1);
+    queue.push(7).await.unwrap();
+    queue.close();
+
+    let (release, released) = mpsc::channel();
+    let mut worker = Some(Keeping {
+        queue: queue.clone(),
+        place,
+        kept: None,
+        released,
+    });
+    let spec = HostSpec::new("/keeping")
+        .budget(HandlerBudget::give_up(SECOND / 2), Location::caller())
+        .dispatcher(Dispatcher::OwnThread);
+    let (observer, mut lives) = events();
+    let make = move |_| std::future::ready(Ok(worker.take()));
+    let (_worker, host) = system()
+        .host::<Keeping, _, _>(spec, make, observer)
+        .unwrap();
+    host.start();
+    while !matches!(soon(lives.recv()).await, Some(Life::Exited { .. })) {}
+    (queue, release)
+}
+
+#[tokio::test]
+async fn earlier_item_of_an_abandoned_worker_is_lost() {
+    for place in [Place::State, Place::TaskResult] {
+        let (queue, _release) = with_earlier_item(place).await;
+        soon(queue.finished()).await;
+        let counts = queue.counts();
+        let outcome = (counts.held, counts.crashed, counts.lost);
+        assert_eq!(outcome, (0, 1, 1), "{place:?}");
+    }
+}
+
+#[tokio::test]
+async fn stash_and_tasks_of_an_abandoned_worker_return_their_items() {
+    for place in [Place::Stash, Place::Task] {
+        let (queue, _release) = with_earlier_item(place).await;
+        soon(queue.next()).await.expect("the item returns").done();
+        let counts = queue.counts();
+        let outcome = (counts.done, counts.crashed, counts.lost);
+        assert_eq!(outcome, (1, 0, 0), "{place:?}");
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn worker_that_is_paused_for_recycling_is_chosen_last() {
     struct Piping(WorkQueue<Job>);

@@ -105,9 +105,14 @@ where
         let core = &self.cell.core;
         let incarnation = core.incarnation();
         core.no_longer_runs();
+
+        // The cleanup counts as a task. A work queue gives up the items that remain after the last
+        // task, and must first get back those in the stash.
+        let cleanup = core.tasks().enter();
         core.set_last_exit(incarnation, ExitReason::Hung);
         core.forget_tasks();
         self.cell.settle_stash(&ExitReason::Hung);
+        drop(cleanup);
         core.complete_shutdown();
 
         let runtime = self.runtime.clone();

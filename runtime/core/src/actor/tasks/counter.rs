@@ -33,6 +33,7 @@ pub(crate) struct Tasks {
     started: AtomicU64,
     ended: Notify,
     probed: Notify,
+    after_last: Mutex<Vec<Callback>>,
 }
 
 /// The last call of [`Tasks::mark`].
@@ -44,6 +45,8 @@ struct Mark {
     running: usize,
 }
 
+type Callback = Box<dyn FnOnce() + Send>;
+
 impl Default for Tasks {
     fn default() -> Self {
         Self {
@@ -53,6 +56,7 @@ impl Default for Tasks {
             started: AtomicU64::new(0),
             ended: Notify::new(),
             probed: Notify::new(),
+            after_last: Mutex::default(),
         }
     }
 }
@@ -131,7 +135,14 @@ impl Tasks {
         }
     }
 
-    pub(super) fn enter(self: &Arc<Self>) -> Entered {
+    /// Calls `callback` as soon as no task runs, which may be at once. It must not run user code.
+    pub(crate) fn after_last(self: &Arc<Self>, callback: Callback) {
+        // The guard makes the call if the last task ends in the meantime, or has already ended.
+        let _entered = self.enter();
+        self.after_last.locked().push(callback);
+    }
+
+    pub(crate) fn enter(self: &Arc<Self>) -> Entered {
         let mark = self.mark.locked();
         self.running.fetch_add(1, Ordering::SeqCst);
         Entered {
@@ -177,7 +188,7 @@ impl Tasks {
 }
 
 /// A guard that counts as one running task.
-pub(super) struct Entered {
+pub(crate) struct Entered {
     tasks: Arc<Tasks>,
     earlier_marks: u64,
 }
@@ -191,11 +202,18 @@ impl Entered {
 impl Drop for Entered {
     fn drop(&mut self) {
         let mut mark = self.tasks.mark.locked();
-        self.tasks.running.fetch_sub(1, Ordering::SeqCst);
+        let was_last = self.tasks.running.fetch_sub(1, Ordering::SeqCst) == 1;
         if mark.number > self.earlier_marks {
             mark.running -= 1;
         }
+
+        // No task can enter under this lock, so none of these callbacks waits for a later one.
+        let callbacks = was_last.then(|| std::mem::take(&mut *self.tasks.after_last.locked()));
         drop(mark);
+
         self.tasks.ended.notify_waiters();
+        for callback in callbacks.into_iter().flatten() {
+            callback();
+        }
     }
 }

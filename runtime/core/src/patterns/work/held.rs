@@ -2,7 +2,8 @@
 //!
 //! Its destructor reports the outcome. That covers a panic, a kill, an error and a message that
 //! never reached its handler, without monitoring the worker. Only a handler that
-//! the watchdog abandons may never run the destructor, so its exit reports the item as abandoned.
+//! the watchdog abandons may never run the destructor, so its exit reports its actor's items as
+//! abandoned.
 
 use std::{
     fmt,

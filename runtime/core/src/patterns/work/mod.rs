@@ -130,11 +130,11 @@ struct State<T> {
     pulling: InsertionMap<WorkerId, ()>,
     /// The running actors that have ever pulled. A producer that waits for capacity waits for them.
     workers: InsertionMap<WorkerId, Weak<dyn Target>>,
-    /// The last item of each running actor, in case the watchdog abandons its handler.
-    received: HashMap<WorkerId, Received<T>>,
+    /// The items that each running actor may still hold, in case the watchdog abandons it.
+    received: HashMap<WorkerId, Vec<Received<T>>>,
     has_task_workers: bool,
     held: usize,
-    /// The number of held items whose handlers the watchdog has abandoned.
+    /// The number of held items whose workers the watchdog has abandoned.
     abandoned: usize,
     is_closed: bool,
     done: u64,

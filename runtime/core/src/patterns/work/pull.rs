@@ -45,22 +45,35 @@ pub(super) trait Pull<T: Send + 'static>: Send + Sync {
     fn is_paused(&self) -> bool;
 }
 
-/// The last item that reached a handler of a worker.
+/// An item that has reached a handler of a worker.
 pub(super) struct Received<T> {
     handover: Weak<Handover<T>>,
     /// The number of messages that the actor had handled, including that of the item.
     handled: u64,
 }
 
-impl<T> Received<T> {
-    /// Returns whether the incarnation has exited because the handler of this item hung. An earlier
-    /// handler may have passed its item to a task that still works on it.
-    fn has_hung(&self, core: &Core) -> bool {
-        // Resources can end ahead of the exit, when the last exit is still an earlier one.
-        core.handled() == self.handled
-            && core.state() != AddressState::Running
-            && matches!(core.last_exit(), Some(ExitReason::Hung))
+impl<T: Send + 'static> Received<T> {
+    /// Appends this item to those of its worker, and forgets the ones that were released.
+    fn add_to(self, items: &mut Vec<Self>) {
+        // Only a full list is searched, so that an item takes amortized constant time.
+        if items.len() == items.capacity() {
+            items.retain(|item| item.handover.strong_count() > 0);
+            items.reserve(items.len());
+        }
+        items.push(self);
     }
+
+    fn abandon(&self, queue: &Inner<T>) {
+        if let Some(handover) = self.handover.upgrade() {
+            queue.abandon(&handover);
+        }
+    }
+}
+
+/// Returns whether the incarnation has exited because one of its handlers hung.
+fn has_hung(core: &Core) -> bool {
+    // Resources can end ahead of the exit, when the last exit is still an earlier one.
+    core.state() != AddressState::Running && matches!(core.last_exit(), Some(ExitReason::Hung))
 }
 
 impl<T: Send + 'static> WorkQueue<T> {
@@ -141,13 +154,21 @@ impl<T: Send + 'static> Resource for Membership<T> {
         let received = state.received.remove(&self.worker);
         drop(state);
 
-        if let Some(owner) = owner.as_ref().and_then(Weak::upgrade)
-            && let Some(received) = received
-            && received.has_hung(Target::core(&*owner))
-            && let Some(handover) = received.handover.upgrade()
-        {
-            queue.abandon(&handover);
+        let owner = owner.as_ref().and_then(Weak::upgrade);
+        let core = owner.as_deref().map(Target::core);
+        let (Some(core), Some(items)) = (core.filter(|core| has_hung(core)), received) else {
+            return;
+        };
+
+        // The item of the hung handler does not wait for the tasks, which may be blocked too.
+        if let Some(item) = items.last().filter(|item| item.handled == core.handled()) {
+            item.abandon(&queue);
         }
+
+        // A task releases its items when it ends. The others are in the actor's state, or in the
+        // message of the hung handler.
+        let abandon_rest = move || items.iter().for_each(|item| item.abandon(&queue));
+        core.tasks().after_last(Box::new(abandon_rest));
     }
 }
 
@@ -246,7 +267,7 @@ impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
             let mut state = queue.state.locked();
             state.pulling.remove(self.worker);
             if let Some(received) = received {
-                state.received.insert(self.worker, received);
+                received.add_to(state.received.entry(self.worker).or_default());
             }
         }
         if let Some(owner) = self.owner.upgrade() {
