@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_runtime::{Actor, ActorRef, AskError, Context, ExitReason, Failure, Mailbox, Reply};
-use treewarden_supervisor::{Backoff, Child, Shutdown, Supervisor, Tree};
+use treewarden_supervisor::{Backoff, Child, Recycle, Shutdown, Supervisor, Tree};
 
 use crate::common::system;
 
@@ -262,4 +262,74 @@ async fn child_that_another_group_stops_waits_through_a_restart() {
     assert_eq!(a.ask(Msg::Ping).timeout(2 * SECOND).await, Ok(()));
     assert!(began.elapsed() > SECOND / 2);
     assert_eq!(*results.lock().unwrap(), [Ok(())]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn child_that_a_subtree_restarts_during_a_group_stop_does_not_wait() {
+    let results = Results::default();
+    let inner = Supervisor::one_for_one("inner").child(member("repo", &results));
+    let sub = Supervisor::one_for_all("sub").child(member("db", &results));
+    let tree = start(sub.child(inner).child(member("api", &results))).await;
+    let db = at(&tree, "sub/db");
+    let repo = at(&tree, "sub/inner/repo");
+
+    // The repository restarts while the group waits for the handler that is about to ask it.
+    relay(&at(&tree, "sub/api"), vec![repo.clone(), db.clone()]);
+    repo.tell(Msg::Crash(5 * MILLI)).await.unwrap();
+
+    crash(&db, MILLI).await;
+    assert_eq!(*results.lock().unwrap(), [Err(AskError::Dead), Ok(())]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn child_that_is_recycled_during_a_group_stop_does_not_wait() {
+    for sub in groups() {
+        let results = Results::default();
+        let other = start(Supervisor::one_for_one("sub").child(member("slow", &results))).await;
+        let repo = member("repo", &results).recycle(Recycle::new().age(10 * SECOND));
+        let sub = sub.children([member("db", &results), repo, member("api", &results)]);
+        let tree = start(sub).await;
+        let db = at(&tree, "sub/db");
+        let repo = at(&tree, "sub/repo");
+
+        // The cleanup of the recycled repository lasts until the group has begun to stop.
+        let slow = at(&other, "sub/slow");
+        slow.tell(Msg::Crash(11 * SECOND)).await.unwrap();
+        repo.tell(Msg::PingAtStop(slow)).await.unwrap();
+        sleep(11 * SECOND - 100 * MILLI).await;
+        relay(&at(&tree, "sub/api"), vec![repo, db.clone()]);
+
+        crash(&db, MILLI).await;
+        let expected = [Ok(()), Err(AskError::Dead), Ok(())];
+        assert_eq!(*results.lock().unwrap(), expected);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn start_does_not_wait_for_a_crash_through_an_undeclared_sibling() {
+    for sub in [Supervisor::rest_for_one, Supervisor::one_for_all].map(|new| new("sub")) {
+        let results = Results::default();
+        let sub = sub.children([member("db", &results), member("repo", &results)]);
+        let tree = start(sub).await;
+        let db = at(&tree, "sub/db");
+        let user = Child::task("user", {
+            let db = db.clone();
+            let repo = at(&tree, "sub/repo");
+            move |cx| {
+                let route = vec![db.clone()];
+                let repo = repo.clone();
+                async move {
+                    repo.ask(|reply| Msg::Relay(route, reply)).await?;
+                    cx.ready();
+                    cx.cancelled().await;
+                    Ok::<_, Failure>(())
+                }
+            }
+        });
+        let sub = tree.supervisor("sub").unwrap();
+        tokio::spawn(async move { sub.start_child(user).await.is_ok() });
+
+        crash(&db, MILLI).await;
+        assert_eq!(results.lock().unwrap()[0], Err(AskError::Dead));
+    }
 }

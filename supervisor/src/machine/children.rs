@@ -244,6 +244,12 @@ impl<H, R> Child<H, R> {
         std::mem::replace(&mut self.record().stopped_group, generation) != generation
     }
 
+    /// Returns whether the group has been stopped since the child's latest start.
+    pub(super) fn has_stopped_group(&self) -> bool {
+        let record = self.record.as_ref();
+        record.is_some_and(|record| record.stopped_group == self.generation)
+    }
+
     /// Resets the count of consecutive failures.
     pub(crate) fn forget_failures(&mut self) {
         if let Some(record) = &mut self.record {

@@ -89,7 +89,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Returns whether the child has started since its group was stopped, and would lose or repeat
     /// its work if it were stopped again. That applies to temporary children and spawned futures.
-    fn is_new_job(&self, key: ChildKey) -> bool {
+    pub(super) fn is_new_job(&self, key: ChildKey) -> bool {
         self.children.get(key).is_some_and(|child| {
             let is_job = child.spec.restart == Restart::Temporary || child.spec.stands_alone();
             is_job && !child.status().is_without_instance()

@@ -9,7 +9,7 @@
 //! A child must not wait for a restart that follows its own stop, because the two would deadlock.
 //! The children that stop before a restart therefore join a *restart group* with the exited ones.
 //! The runtime ends the waits of a member for another member that has exited. A child
-//! whose start delays the restart of its own group joins too.
+//! whose start delays the restart of its own group joins too, with the rest of that group.
 //!
 //! This information is expressed as a restart type. Until a stop is commanded, it is the type in
 //! the specification. With a stop command, *permanent* means that another incarnation follows, and
@@ -126,13 +126,32 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Puts all children into the restart group, if they stop for a restart of the supervisor.
     fn join_all_before_own_restart(&mut self, cause: &ExitCause<R>) {
-        // A kill ends all waits. Dynamic children may be very many, and are rarely restarted.
-        if matches!(cause, ExitCause::Killed) || self.flags.strategy == Strategy::Dynamic {
-            return;
-        }
-        if self.is_restarted_after(cause) {
+        if self.has_group_at_exit(cause) {
             self.join_restart_group_from(self.children.first());
         }
+    }
+
+    /// Returns whether the children form a restart group when the supervisor exits with this cause.
+    fn has_group_at_exit(&self, cause: &ExitCause<R>) -> bool {
+        // A kill ends all waits. Dynamic children may be very many, and are rarely restarted.
+        !matches!(cause, ExitCause::Killed)
+            && self.flags.strategy != Strategy::Dynamic
+            && self.is_restarted_after(cause)
+    }
+
+    /// Returns whether a restart that is under way includes this child. A renewed child must then
+    /// join the restart group again, because its start has ended its membership.
+    pub(super) fn is_about_to_restart(&self, key: ChildKey) -> bool {
+        if let Some(cause) = self.exit_cause() {
+            return self.has_group_at_exit(cause);
+        }
+        let first = match self.activity {
+            Activity::StopGroup { origin, .. } => self.first_in_group(origin),
+            _ => self.delayed_group,
+        };
+        first.is_some_and(|first| {
+            self.children.get(first).is_some() && !self.children.is_before(key, first)
+        })
     }
 
     /// Puts `first` and all later children into the restart group.
@@ -169,7 +188,7 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Puts a starting child into the restart group, if a restart of that child's group waits only
-    /// for its start. The dependencies through which it may wait join too.
+    /// for its start. It may wait through any other child of that group, so these join too.
     ///
     /// A membership lasts until the next start, so only the children that the restart stops may join.
     pub(super) fn join_start_in_progress(&mut self, now: Duration) {
@@ -180,22 +199,52 @@ impl<H, R: Reason> Machine<H, R> {
         {
             self.group_origins.pop();
         }
+        let joined_from = self.delayed_group.take();
         let Some(starting) = self.awaited_start() else {
             return;
         };
         let delays = |origin: &ChildKey| {
             self.is_group_restart_due(*origin, now) && self.is_in_group_of(*origin, starting)
         };
-        let Some(origin) = self.group_origins.iter().copied().find(delays) else {
+        // The group of the earliest origin includes those of the others.
+        let earlier = |one, other| {
+            if self.children.is_before(one, other) {
+                one
+            } else {
+                other
+            }
+        };
+        let origins = self.group_origins.iter().copied().filter(delays);
+        let Some(origin) = origins.reduce(earlier) else {
             return;
         };
+        self.join_delayed_group(origin, joined_from);
 
-        // The order is fixed, so that a simulation replays exactly.
+        // These may have started since the group has joined. The order is fixed, so that a
+        // simulation replays exactly.
         let mut members = Vec::from_iter(self.dependencies_of(starting));
         members.retain(|key| self.is_in_group_of(origin, *key));
         members.sort_unstable();
         for key in members.into_iter().chain([starting]) {
             self.join_restart_group(key);
+        }
+    }
+
+    /// Puts the children that the restart of `origin` will stop into the restart group. Those from
+    /// `joined_from` on are skipped, so that each further event does not visit them again.
+    fn join_delayed_group(&mut self, origin: ChildKey, joined_from: Option<ChildKey>) {
+        self.delayed_group = self.first_in_group(origin);
+
+        // The stop at the end of a backoff leaves new jobs running.
+        let origin = self.children.get(origin);
+        let keeps_new_jobs = origin.is_some_and(|origin| origin.has_stopped_group());
+
+        let mut next = self.delayed_group;
+        while let Some(key) = next.filter(|key| Some(*key) != joined_from) {
+            next = self.children.later(key);
+            if !(keeps_new_jobs && self.is_new_job(key)) {
+                self.join_restart_group(key);
+            }
         }
     }
 

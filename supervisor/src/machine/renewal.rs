@@ -379,5 +379,8 @@ impl<H, R: Reason> Machine<H, R> {
     pub(super) fn start_renewed(&mut self, key: ChildKey, now: Duration) {
         self.await_restart(key, Status::Restarting);
         self.start(key, now);
+        if self.is_about_to_restart(key) {
+            self.join_restart_group(key);
+        }
     }
 }

@@ -49,6 +49,8 @@ pub struct Machine<H, R> {
     pub(super) holds: Holds,
     /// The children whose exit may yet restart their group, oldest first. Some may be outdated.
     pub(super) group_origins: Vec<ChildKey>,
+    /// The first child of the group that has joined because its restart waits for a start.
+    pub(super) delayed_group: Option<ChildKey>,
     /// Whether a child has stopped permanently during the shutdown, and released its channels.
     pub(super) has_released_child: bool,
     inbox: VecDeque<Message<H>>,
@@ -222,6 +224,7 @@ impl<H, R: Reason> Machine<H, R> {
             together: Together::default(),
             holds: Holds::default(),
             group_origins: Vec::new(),
+            delayed_group: None,
             has_released_child: false,
             inbox: VecDeque::new(),
             commands: VecDeque::new(),
@@ -402,11 +405,6 @@ impl<H, R: Reason> Machine<H, R> {
     /// Returns whether the siblings of a failed child are being stopped.
     pub(crate) fn is_stopping_group(&self) -> bool {
         matches!(self.activity, Activity::StopGroup { .. })
-    }
-
-    /// Returns whether the supervisor itself is starting.
-    pub(crate) fn is_starting_all(&self) -> bool {
-        matches!(self.activity, Activity::StartAll { .. })
     }
 
     pub(super) fn is_starting_group(&self) -> bool {

@@ -174,8 +174,8 @@ impl Core {
             .map(|spec| (spec.restart, spec.shutdown))
             .unwrap_or_default();
 
-        // An ancestor waits for the start of this supervisor, but not for a restart within it.
-        let outer_group = self.outer_group.filter(|_| self.machine.is_starting_all());
+        // A start ends a membership, but the ancestor has yet to stop this whole subtree.
+        let outer_group = self.outer_group;
         self.with(child, |entry| {
             entry.is_overdue = false;
             entry.backlog = Backlog::None;

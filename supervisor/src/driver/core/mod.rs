@@ -324,8 +324,7 @@ impl Core {
         true
     }
 
-    /// Makes the children that the start of this incarnation has yet to reach members of an
-    /// ancestor's group.
+    /// Makes each child that this incarnation starts or restarts a member of an ancestor's group.
     pub(crate) fn join_outer_group(&mut self, group: RestartGroup) {
         self.outer_group = Some(group.or_outer(self.outer_group));
     }
