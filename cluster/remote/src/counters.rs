@@ -48,8 +48,8 @@ pub enum LinkCount {
     MessagesUndecodable,
     /// Incoming messages that the mailbox rejected, or whose actor was stopped or gone.
     MessagesRefused,
-    /// Incoming messages that were waiting for mailbox capacity when their link ended, and did not
-    /// reach the mailbox afterwards.
+    /// Incoming messages that were waiting for mailbox capacity when their link ended, and that
+    /// did not enter the mailbox as an overdraft.
     MessagesDiscarded,
     /// Retries of a delivery that arrived when the message was already in the mailbox or handled.
     DuplicatesDropped,

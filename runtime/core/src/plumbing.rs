@@ -70,7 +70,7 @@ pub use crate::actor::deadlock::on_behalf_of_caller;
 pub mod guest {
     pub use crate::actor::cell::detached::DetachedAddress;
     pub use crate::actor::guest::{
-        Guest, Travelling, current, discard, is_outside_its_request, pass_on, refuse, reject,
-        try_pass_on,
+        Guest, Travelling, current, discard, is_outside_its_request, overdraw, pass_on, refuse,
+        reject, try_pass_on,
     };
 }

@@ -241,6 +241,9 @@ async fn flush(directory: &Directory, names: Option<Vec<String>>, awaiting: Awai
     let me = links.id();
     let of_members = join_all(members.iter().map(of_member));
     tokio::join!(of_members, links.deliver_accepted(&me, names, awaiting));
+
+    // A node that is down confirms nothing, but its link may not have ended yet.
+    links.deliver_from_down_nodes(None).await;
 }
 
 async fn flush_member(

@@ -164,6 +164,38 @@ fn stop_waits_for_a_backlog_behind_a_mailbox_that_runs_empty() {
 }
 
 #[test]
+fn drain_handles_the_backlog_of_a_sender_that_leaves() {
+    for has_left in [true, false] {
+        let mut cluster = three_idle_nodes();
+        let (node, worker) = cluster.on(1, async |program| {
+            let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
+            let worker = Worker(program.journal);
+            let worker = program.node.system().spawn_with(options, worker).unwrap();
+            program.node.expose("draining", &worker).unwrap();
+            (program.node.id(), worker)
+        });
+
+        // The worker is blocked for longer than the leave waits for it.
+        cluster.on(0, async move |program| {
+            let remote = program.node.remote(&node, "draining");
+            remote.tell(Job::Sleep(30 * SECOND)).await.unwrap();
+            for _ in 0..400 {
+                remote.tell(Job::Count).await.unwrap();
+            }
+        });
+        cluster.run_for(SECOND);
+        if !has_left {
+            let worker = worker.clone();
+            cluster.on(1, async move |_| worker.drain());
+        }
+        cluster.on(0, async |program| program.node.shutdown().await);
+        cluster.on(1, async move |_| worker.drain());
+        cluster.run_for(30 * SECOND);
+        cluster.until_counted(400);
+    }
+}
+
+#[test]
 fn drain_does_not_wait_for_the_backlog_of_a_successor() {
     let mut cluster = three_idle_nodes();
     let (node, earlier) = cluster.on(1, async |program| {

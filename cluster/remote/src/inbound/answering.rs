@@ -5,7 +5,7 @@ use std::sync::{
     atomic::{AtomicBool, Ordering},
 };
 
-use tokio::time::Instant;
+use tokio::{sync::Notify, time::Instant};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
     AskError,
@@ -30,7 +30,7 @@ use crate::{
     },
     counters::{InHand, LinkCount, LinkCounters, WARNING_INTERVAL},
     credit::Window,
-    frame::{FRAGMENT_BYTES, Frame, Nack, NoAnswer, SHARED_CHANNEL},
+    frame::{FRAGMENT_BYTES, Frame, NoAnswer, SHARED_CHANNEL},
     message::error_to_wire,
 };
 
@@ -45,8 +45,8 @@ pub(crate) struct Answering {
     pub(super) exposures: Arc<Exposures>,
     site: Site,
     /// It is dropped with the link, which marks the link's replies as abandoned.
-    asker: Weak<()>,
-    /// When an undecodable or discarded message was last logged.
+    asker: Arc<()>,
+    /// When an undecodable message was last logged.
     warned_at: Mutex<Option<Instant>>,
     window: Window,
     /// The largest message that this node accepts, in bytes.
@@ -58,6 +58,10 @@ pub(crate) struct Answering {
     has_invited: AtomicBool,
     /// Set by a channel whose endpoint needs the reader to yield.
     pub(crate) is_congested: AtomicBool,
+    /// Set when the link has ended, and its backlogs must enter their mailboxes without waiting.
+    must_overdraw: AtomicBool,
+    /// Notified when `must_overdraw` is set.
+    pub(super) overdraft_started: Notify,
 }
 
 /// The limit for queued replies, as a multiple of the larger of the queue limit and the message
@@ -70,7 +74,6 @@ impl Answering {
         caller: NodeId,
         environment: &LinkEnvironment<'_>,
         message_bytes_max: usize,
-        asker: &Arc<()>,
     ) -> Arc<Self> {
         let config = environment.config;
         Arc::new_cyclic(|myself| Self {
@@ -81,7 +84,7 @@ impl Answering {
             deliveries: environment.deliveries.clone(),
             exposures: environment.exposures.clone(),
             site: environment.site,
-            asker: Arc::downgrade(asker),
+            asker: Arc::default(),
             warned_at: Mutex::default(),
             window: config.window,
             message_bytes_max: config.message_bytes_max,
@@ -92,18 +95,24 @@ impl Answering {
                 .saturating_mul(ANSWERS_PILE_MAX),
             has_invited: AtomicBool::new(false),
             is_congested: AtomicBool::new(false),
+            must_overdraw: AtomicBool::new(false),
+            overdraft_started: Notify::new(),
         })
+    }
+
+    /// Ends the waits of this link's forwarders for mailbox capacity.
+    pub(super) fn start_overdraft(&self) {
+        self.must_overdraw.store(true, Ordering::SeqCst);
+        self.overdraft_started.notify_waiters();
+    }
+
+    pub(super) fn must_overdraw(&self) -> bool {
+        self.must_overdraw.load(Ordering::SeqCst)
     }
 
     /// Runs `decode`, and routes the replies that it decodes to this link.
     pub(super) fn importing<R>(self: &Arc<Self>, decode: impl FnOnce() -> R) -> R {
-        // After the end of the link, the replies are abandoned as soon as this function returns.
-        let asker = self.asker.upgrade().unwrap_or_default();
-        wire::with_asker(Some(&asker), || wire::receive(self.clone(), decode))
-    }
-
-    pub(super) fn has_link_ended(&self) -> bool {
-        self.asker.strong_count() == 0
+        wire::with_asker(Some(&self.asker), || wire::receive(self.clone(), decode))
     }
 
     pub(crate) fn window(&self) -> Window {
@@ -114,33 +123,14 @@ impl Answering {
         &self.counters
     }
 
-    /// Returns `true` at most once in an interval.
-    fn take_turn_to_warn(&self) -> bool {
-        let mut warned_at = self.warned_at.locked();
-        if warned_at.is_some_and(|at| at.elapsed() < WARNING_INTERVAL) {
-            return false;
-        }
-        *warned_at = Some(Instant::now());
-        true
-    }
-
-    /// Counts a message that the actor at `path` has rejected after the end of the link, and logs
-    /// that at most once in an interval.
-    pub(super) fn report_discarded(&self, path: &str, reason: Nack) {
-        self.counters.add(LinkCount::MessagesDiscarded, 1);
-        if self.take_turn_to_warn() {
-            tracing::warn!(
-                %path, node = %self.caller, ?reason,
-                "messages from another node were discarded: the mailbox rejected them after their link had ended"
-            );
-        }
-    }
-
     /// Logs why a message for the actor at `receiver` failed to decode, at most once in an interval.
     pub(crate) fn log_undecodable(&self, receiver: &str, error: &CodecError) {
-        if !self.take_turn_to_warn() {
+        let mut warned_at = self.warned_at.locked();
+        if warned_at.is_some_and(|at| at.elapsed() < WARNING_INTERVAL) {
             return;
         }
+        *warned_at = Some(Instant::now());
+        drop(warned_at);
 
         // The cause can quote a value of any length from the message.
         let error: String = error.to_string().chars().take(500).collect();

@@ -1,12 +1,9 @@
 //! Opens and closes the channels of an inbound link, and delivers whole or fragmented messages.
 
-use std::sync::Arc;
-
 use tokio::time::Instant;
 
 use super::{
     InboundLink,
-    backlogs::Destination,
     channel::{Forwarding, Inbound, Start},
     exposed::Holder,
 };
@@ -25,18 +22,8 @@ const REFUSED_CHANNELS_MAX: usize = 1 << 20;
 /// A channel that was not refused.
 pub(super) struct OpenChannel {
     pub(super) inbound: Box<dyn Inbound>,
-    /// The exposed name, if the channel carries messages of the application.
-    target: Option<Arc<str>>,
-}
-
-impl OpenChannel {
-    /// Returns the receiver of the channel's backlog, if that outlives the link.
-    fn destination(&self) -> Option<Destination> {
-        Some(Destination {
-            target: self.target.clone()?,
-            message_type: self.inbound.message_type(),
-        })
-    }
+    /// Whether it carries the application's messages to an actor.
+    is_of_application: bool,
 }
 
 /// An owned copy of a frame's context. The time until the last fragment arrives is subtracted from
@@ -150,10 +137,10 @@ impl InboundLink<'_> {
                 }
                 match deliver(&mut *open.inbound) {
                     Ok(None) => {}
-                    Ok(Some(forwarding)) => match open.destination() {
-                        Some(destination) => self.forwarders.spawn(destination, forwarding),
-                        None => drop(self.tasks.spawn(forwarding)),
-                    },
+                    Ok(Some(forwarding)) if open.is_of_application => {
+                        self.forwarders.spawn(forwarding);
+                    }
+                    Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
                     Err(_overrun) => return Err(LinkError::Rules("it exceeded its credit")),
                 }
             }
@@ -188,18 +175,15 @@ impl InboundLink<'_> {
                 let found = self.exposures.find_endpoint(target, message, version);
                 found.map(|endpoint| OpenChannel {
                     inbound: endpoint.open(channel, answering),
-                    target: None,
+                    is_of_application: false,
                 })
             }
             found => found.map(|actor| {
-                let target = Arc::<str>::from(target);
-                let holder = Holder::new(target.clone(), &actor);
-                let open = OpenChannel {
+                let holder = Holder::new(target.into(), &actor);
+                OpenChannel {
                     inbound: actor.open(Start::new(channel, Some(holder), answering)),
-                    target: is_of_application(message).then_some(target),
-                };
-                self.wait_for_earlier_boots(&open);
-                open
+                    is_of_application: is_of_application(message),
+                }
             }),
         };
         if let Err(reason) = opened {
@@ -210,21 +194,6 @@ impl InboundLink<'_> {
         match self.channels.insert(channel.into(), opened.ok()) {
             None => Ok(()),
             Some(_) => Err(LinkError::Rules("it opened a channel twice")),
-        }
-    }
-
-    /// Keeps the messages of a new channel behind the backlogs of its node's earlier boots.
-    fn wait_for_earlier_boots(&mut self, open: &OpenChannel) {
-        let caller = &self.answering.caller;
-        if let Some(destination) = open.destination()
-            && let Some(ahead) = self.backlogs.ahead_of(caller, self.lane, &destination)
-            && let Some(forwarding) = open.inbound.start_forwarder()
-        {
-            let delayed = async move {
-                ahead.await;
-                forwarding.await;
-            };
-            self.forwarders.spawn(destination, Box::pin(delayed));
         }
     }
 }

@@ -7,7 +7,6 @@
 //! largest message. This cannot deadlock, because the reader at the other end never stops reading.
 
 mod answering;
-pub(crate) mod backlogs;
 pub(crate) mod channel;
 mod channels;
 pub(crate) mod deliveries;
@@ -21,16 +20,12 @@ use std::sync::{Arc, Mutex, atomic::Ordering};
 
 use tokio::{
     task::{AbortHandle, JoinError, JoinSet, yield_now},
-    time::Instant,
+    time::{Instant, timeout},
 };
 use treewarden_base::env::HashMap;
 use treewarden_runtime::wire;
 
-use self::{
-    backlogs::{Backlogs, Forwarders},
-    deliveries::Deliveries,
-    exposed::Exposures,
-};
+use self::{deliveries::Deliveries, exposed::Exposures};
 use crate::{
     codec::shared_bytes::decoding,
     config::LinkConfig,
@@ -45,7 +40,6 @@ use crate::{
     counters::LinkCounters,
     error::LinkError,
     frame::{Decoder, FRAME_BYTES_MAX, Frame, RELEASES_DELIVERY, SHARED_CHANNEL},
-    lane::Lane,
     transport::Reader,
 };
 use treewarden_membership::swim::NodeId;
@@ -62,33 +56,23 @@ pub(crate) struct LinkEnvironment<'h> {
     pub(crate) config: &'h LinkConfig,
     pub(crate) counters: &'h Arc<LinkCounters>,
     pub(crate) deliveries: &'h Arc<Mutex<Deliveries<Awaited>>>,
-    pub(crate) backlogs: &'h Backlogs,
 }
 
-/// Serves a link until it ends, and returns the reason. All tasks of the link have stopped by then,
-/// except for the forwarders that continue in [`Backlogs`].
+/// Serves a link until it ends, and returns the reason. All tasks of the link have stopped by then.
 pub(crate) async fn serve(
     mut greeted: Greeted,
     environment: &LinkEnvironment<'_>,
     caller: &NodeId,
-    lane: Lane,
     stop: &mut StopReceiver,
 ) -> LinkError {
-    // The new link gets a whole window, and its messages must not overtake those of the previous one.
-    environment.backlogs.discard(caller, lane).await;
-
     let pipe = Arc::new(Pipe::new(environment.config));
-    let asker = Arc::new(());
     let mut link = InboundLink {
         answering: Answering::new(
             pipe.clone(),
             caller.clone(),
             environment,
             greeted.message_bytes_max,
-            &asker,
         ),
-        lane,
-        backlogs: environment.backlogs,
         exposures: environment.exposures,
         config: environment.config,
         channels: Numbered::default(),
@@ -97,7 +81,7 @@ pub(crate) async fn serve(
         messages: LargeIn::new(),
         monitors: HashMap::default(),
         tasks: JoinSet::new(),
-        forwarders: Forwarders::default(),
+        forwarders: JoinSet::new(),
     };
 
     let reading = async {
@@ -121,20 +105,43 @@ pub(crate) async fn serve(
     )
     .await;
 
-    // The forwarders in `tasks` must be gone before a newer link is read, or their messages could be
+    // The forwarders must be gone before a newer link is read, or their messages could be
     // reordered.
     pipe.end();
-    drop(asker);
     link.tasks.shutdown().await;
-    environment.backlogs.keep(caller, lane, link.forwarders);
+    if may_be_gone(&why) {
+        link.overdraw_mailboxes().await;
+    }
+    link.forwarders.shutdown().await;
     pipe::linger(greeted.reader, &why, environment.config).await;
     why
 }
 
+/// Returns whether a link that has ended for this reason may have been the last of its dialer's boot.
+///
+/// A crash looks like a failed connection, and membership reports it only later. A backlog must not
+/// wait for that, because it would then compete with the messages of its sender's successor.
+fn may_be_gone(why: &LinkError) -> bool {
+    matches!(
+        why,
+        LinkError::Goodbye
+            | LinkError::NodeDown
+            | LinkError::Io(_)
+            | LinkError::Silent
+            | LinkError::FrameTooSlow
+    )
+}
+
+/// Fails if a task of the link has panicked, because its channel would stall.
+fn check_task(ended: Result<(), JoinError>) -> Result<(), LinkError> {
+    if ended.is_err_and(|error| error.is_panic()) {
+        return Err(LinkError::Rules("a mailbox panicked"));
+    }
+    Ok(())
+}
+
 struct InboundLink<'a> {
     answering: Arc<Answering>,
-    lane: Lane,
-    backlogs: &'a Backlogs,
     exposures: &'a Exposures,
     config: &'a LinkConfig,
     /// A refused channel is `None`, and its messages are dropped.
@@ -146,18 +153,10 @@ struct InboundLink<'a> {
     /// Fragmented messages that are being reassembled, by channel.
     messages: LargeIn<u32, Option<OwnedContext>>,
     monitors: HashMap<u64, AbortHandle>,
-    /// Monitors, and the forwarders of Treewarden's own protocols. They stop with the link.
+    /// Monitors, and the forwarders of Treewarden's own protocols, which recover from a lost link.
     tasks: JoinSet<()>,
     /// The forwarders of the application's channels.
-    forwarders: Forwarders,
-}
-
-/// Fails if a task of the link has panicked, because its channel would stall.
-fn check_task(ended: Result<(), JoinError>) -> Result<(), LinkError> {
-    if ended.is_err_and(|error| error.is_panic()) {
-        return Err(LinkError::Rules("a mailbox panicked"));
-    }
-    Ok(())
+    forwarders: JoinSet<()>,
 }
 
 /// The reader yields after a single read of at least this many bytes.
@@ -167,6 +166,15 @@ const TURN_BYTES: usize = 16 * 1024;
 const TURN_MESSAGES: usize = 512;
 
 impl InboundLink<'_> {
+    /// Moves the application's backlogs into their mailboxes, beyond the capacity.
+    async fn overdraw_mailboxes(&mut self) {
+        self.answering.start_overdraft();
+
+        // A forwarder now waits only for the decoder of a large message, which is user code.
+        let delivered = async { while self.forwarders.join_next().await.is_some() {} };
+        let _ = timeout(self.config.close_timeout, delivered).await;
+    }
+
     /// Reads and handles frames until the link fails or the dialer closes it. The timeouts start at
     /// `opened_at`, which precedes all of the dialer's messages.
     async fn read(

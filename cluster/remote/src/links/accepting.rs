@@ -35,8 +35,8 @@ const PERMIT_WAIT_DIVISOR: u32 = 5;
 pub(super) struct Served {
     link: u64,
     pub(super) stop: StopSender,
-    /// Closed when the link has ended, and has stopped or passed on its tasks.
-    ended: watch::Receiver<()>,
+    /// Closed when all tasks of the link have stopped.
+    pub(super) ended: watch::Receiver<()>,
 }
 
 impl Shared {
@@ -256,7 +256,6 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller, local: &L
     }
 
     shared.counters.add(LinkCount::LinksAccepted, 1);
-    let (_, lane) = caller.key();
     let why = inbound::serve(
         greeted,
         &LinkEnvironment {
@@ -265,18 +264,11 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller, local: &L
             config: &shared.config,
             counters: &shared.counters,
             deliveries: &shared.deliveries,
-            backlogs: &shared.backlogs,
         },
         &caller.id,
-        lane,
         &mut told_to_stop,
     )
     .await;
-
-    // `close` and `begin_boot` discard only the backlogs of links that have already ended.
-    if shared.closed.load(Ordering::SeqCst) || shared.id() != local.id {
-        shared.backlogs.discard(&caller.id, lane).await;
-    }
 
     // This lets a newer link from the same caller start to read.
     drop(at_work);

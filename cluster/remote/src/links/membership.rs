@@ -3,21 +3,24 @@
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::NodeId;
 
-use super::Links;
+use super::{Links, Shared, directory::Location};
 use crate::{error::LinkError, lane::Lane, outbound::ticket::Unsent};
 
 impl Links {
     /// Reports that this boot of a node is permanently down. Its links are closed, pending sends
     /// and asks fail, and its connections are refused.
     pub fn node_down(&self, node: &NodeId) {
+        // The accepted links are stopped first, because the monitors wait only for stopped ones.
         for lane in Lane::ALL {
-            let link = (node.clone(), lane);
-            let peer = self.shared.peers.locked().remove(&link);
+            if let Some(served) = self.shared.callers.locked().get(&(node.clone(), lane)) {
+                served.stop.send_replace(Some(LinkError::NodeDown));
+            }
+        }
+
+        for lane in Lane::ALL {
+            let peer = self.shared.peers.locked().remove(&(node.clone(), lane));
             if let Some(peer) = peer {
                 peer.end(Unsent::NodeDown);
-            }
-            if let Some(served) = self.shared.callers.locked().get(&link) {
-                served.stop.send_replace(Some(LinkError::NodeDown));
             }
         }
     }
@@ -63,7 +66,6 @@ impl Links {
         let before = std::mem::replace(&mut self.shared.local.locked().id, id.clone());
         if before != id {
             self.break_all();
-            self.shared.discard_backlogs();
         }
     }
 
@@ -75,6 +77,35 @@ impl Links {
         }
         for served in self.shared.callers.locked().values() {
             served.stop.send_replace(Some(LinkError::Replaced));
+        }
+    }
+}
+
+impl Shared {
+    /// Waits until the messages that were received from nodes that are down are in their mailboxes,
+    /// or are counted. `only` selects one node.
+    pub async fn deliver_from_down_nodes(&self, only: Option<&NodeId>) {
+        let accepted: Vec<_> = {
+            let callers = self.callers.locked();
+            callers
+                .iter()
+                .filter(|((node, _), _)| only.is_none_or(|only| only == node))
+                .map(|((node, _), served)| {
+                    (node.clone(), served.stop.clone(), served.ended.clone())
+                })
+                .collect()
+        };
+
+        for (node, stop, mut ended) in accepted {
+            // The directory can know of a down before `node_down` is called.
+            if self.directory.locate(&node) == Location::Down {
+                stop.send_modify(|why| _ = why.get_or_insert(LinkError::NodeDown));
+            }
+            let is_down = matches!(*stop.borrow(), Some(LinkError::NodeDown));
+            if is_down {
+                // This returns an error once the link has ended and dropped the sender.
+                let _ = ended.changed().await;
+            }
         }
     }
 }

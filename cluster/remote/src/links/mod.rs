@@ -51,7 +51,6 @@ use crate::{
     counters::LinkCounters,
     inbound::{
         Awaited,
-        backlogs::Backlogs,
         deliveries::{Deliveries, DeliveryId},
         exposed::Exposures,
     },
@@ -93,7 +92,6 @@ pub struct Shared {
     exposures: Arc<Exposures>,
     peers: Mutex<HashMap<(NodeId, Lane), Arc<Peer>>>,
     callers: Mutex<HashMap<(NodeId, Lane), Served>>,
-    backlogs: Backlogs,
     routes: Mutex<HashMap<NodeId, watch::Sender<Via>>>,
     tunnels: Semaphore,
     next_link: AtomicU64,
@@ -160,7 +158,6 @@ impl Links {
             exposures: Arc::default(),
             peers: Mutex::default(),
             callers: Mutex::default(),
-            backlogs: Backlogs::default(),
             routes: Mutex::default(),
             tunnels: Semaphore::new(tunnel::TUNNELS_MAX),
             // The number 0 marks a tunnel or a probe.
@@ -311,13 +308,6 @@ impl Shared {
                 _ = stopped(&mut stop) => {}
             }
         });
-    }
-
-    /// Discards the backlogs of the ended links. A shutdown waits until they are counted.
-    fn discard_backlogs(&self) {
-        if let Some(stopping) = self.backlogs.discard_all() {
-            self.spawn(stopping);
-        }
     }
 
     #[track_caller]

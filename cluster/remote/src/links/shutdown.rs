@@ -163,7 +163,6 @@ impl Shared {
         for served in self.callers.locked().values() {
             served.stop.send_replace(Some(LinkError::ShutDown));
         }
-        self.discard_backlogs();
         self.exposures.clear();
     }
 }

@@ -128,10 +128,10 @@ impl RemoteMonitor {
     ///
     /// This method is cancel safe. An event is removed only by the call that returns it.
     pub async fn next(&mut self) -> Option<MonitorEvent> {
-        poll_fn(|cx| {
+        let event = poll_fn(|cx| {
             loop {
                 let mut state = self.inbox.state.locked();
-                if let Some(event) = state.event.take() {
+                if let Some(event) = state.event.take_if(|event| !is_node_down(event)) {
                     return Poll::Ready(Some(event));
                 }
                 if state.has_ended {
@@ -145,8 +145,28 @@ impl RemoteMonitor {
                 self.arm();
             }
         })
-        .await
+        .await;
+        if event.is_some() {
+            return event;
+        }
+
+        // The loss of a node is reported after the messages that were received from it.
+        let peer = &self.target.peer;
+        if let Some(links) = peer.links() {
+            links.deliver_from_down_nodes(Some(&peer.id)).await;
+        }
+        self.inbox.state.locked().event.take()
     }
+}
+
+fn is_node_down(event: &MonitorEvent) -> bool {
+    matches!(
+        event,
+        MonitorEvent::Gone {
+            reason: ExitReason::NodeDown,
+            ..
+        }
+    )
 }
 
 impl Drop for RemoteMonitor {

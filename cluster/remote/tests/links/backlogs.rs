@@ -5,7 +5,7 @@ use std::{ops::Range, sync::Arc};
 use tokio::sync::Semaphore;
 use tracing::Level;
 use treewarden_remote::{LinkConfig, LinkCount};
-use treewarden_runtime::{ActorRef, Mailbox, SpawnOptions};
+use treewarden_runtime::{ActorRef, ExitReason, Mailbox, MonitorEvent, SpawnOptions};
 use treewarden_testkit::LogCapture;
 
 use super::{
@@ -66,7 +66,7 @@ impl Blocked {
 }
 
 #[tokio::test(start_paused = true)]
-async fn received_tells_are_delivered_after_their_sender_is_gone() {
+async fn received_tells_precede_later_ones_once_their_sender_is_gone() {
     for is_graceful in [true, false] {
         let blocked = Blocked::new().await;
         if is_graceful {
@@ -74,15 +74,36 @@ async fn received_tells_are_delivered_after_their_sender_is_gone() {
         }
         blocked.b.links.node_down(&blocked.a.id);
         settle().await;
-
         assert_eq!(blocked.b.links.incoming(), 0);
-        assert_eq!(blocked.notes().await, Vec::from_iter(0..10));
+
+        let successor = blocked.network.start("c", LinkConfig::default());
+        blocked.send(&successor, 10..12).await;
+        assert_eq!(blocked.notes().await, Vec::from_iter(0..12));
         assert_eq!(blocked.discarded(), 0);
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn later_boot_waits_for_the_backlog_of_the_same_actor_only() {
+async fn received_tells_are_in_the_mailbox_when_a_monitor_reports_the_down() {
+    let blocked = Blocked::new().await;
+    blocked.a.expose("sender", Recorder::default());
+    let mut monitor = blocked.b.remote(&blocked.a, "sender").monitor();
+    settle().await;
+
+    blocked.b.links.node_down(&blocked.a.id);
+    let event = soon(monitor.next()).await;
+    assert!(matches!(
+        event,
+        Some(MonitorEvent::Gone {
+            reason: ExitReason::NodeDown,
+            ..
+        })
+    ));
+    assert_eq!(blocked.actor.queue_depth(), 9);
+}
+
+#[tokio::test(start_paused = true)]
+async fn tells_stay_in_order_across_boots_of_their_sender() {
     let blocked = Blocked::new().await;
     blocked.a.links.shutdown().await;
     let later = blocked
@@ -90,67 +111,44 @@ async fn later_boot_waits_for_the_backlog_of_the_same_actor_only() {
         .start_boot(id("a", 2), LinkConfig::default());
     blocked.send(&later, 10..20).await;
 
-    blocked.b.expose("other", Recorder::default());
-    let other = later.remote(&blocked.b, "other");
-    assert_eq!(soon(other.ask(Msg::Noted)).await, Ok(vec![]));
     assert_eq!(blocked.notes().await, Vec::from_iter(0..20));
 }
 
 #[tokio::test(start_paused = true)]
-async fn newer_link_of_the_same_boot_replaces_the_backlog() {
+async fn received_tells_outlive_a_failed_connection() {
     let blocked = Blocked::new().await;
     blocked.network.cut();
     settle().await;
     blocked.send(&blocked.a, 10..12).await;
 
-    assert_eq!(blocked.notes().await, [0, 1, 10, 11]);
-    assert_eq!(blocked.discarded(), 8);
+    assert_eq!(blocked.notes().await, Vec::from_iter(0..12));
+    assert_eq!(blocked.discarded(), 0);
 }
 
 #[tokio::test(start_paused = true)]
 async fn backlog_does_not_reach_a_later_boot_of_the_receiver() {
-    for has_link_ended in [true, false] {
-        let blocked = Blocked::new().await;
-        if has_link_ended {
-            blocked.a.links.shutdown().await;
-        }
-        blocked.b.links.begin_boot(id("b", 2));
-        settle().await;
+    let blocked = Blocked::new().await;
+    blocked.b.links.begin_boot(id("b", 2));
+    settle().await;
 
-        assert_eq!(blocked.notes().await, [0, 1]);
-        assert_eq!(blocked.discarded(), 8);
-    }
+    assert_eq!(blocked.notes().await, [0, 1]);
+    assert_eq!(blocked.discarded(), 8);
 }
 
 #[tokio::test(start_paused = true)]
-async fn backlog_that_outlasts_its_sender_and_its_actor_is_reported() {
+async fn backlog_beyond_the_overdraft_is_discarded_and_reported() {
+    const OVERDRAFT: u64 = 16_384;
+    const SENT: u64 = 10 + 5 * 3300;
     let blocked = Blocked::new().await;
-    blocked.a.links.shutdown().await;
-    assert_eq!(blocked.discarded(), 0);
-
-    // The handler fails at the closed gate.
     let log = LogCapture::start(Level::WARN);
-    blocked.gate.close();
-    settle().await;
-    assert_eq!(blocked.discarded(), 8);
+    for first in (10..SENT).step_by(3300) {
+        blocked.send(&blocked.a, first..first + 3300).await;
+        blocked.network.cut();
+        settle().await;
+    }
+
+    assert_eq!(blocked.notes().await, Vec::from_iter(0..2 + OVERDRAFT));
+    assert_eq!(blocked.discarded(), SENT - 2 - OVERDRAFT);
     let log = format!("{:?}", log.take());
     assert!(log.contains("were discarded"), "{log}");
-}
-
-#[tokio::test(start_paused = true)]
-async fn oldest_backlog_is_discarded_beyond_64_ended_links() {
-    let blocked = Blocked::new().await;
-    blocked.a.links.shutdown().await;
-    for boot in 2..=65 {
-        assert_eq!(blocked.discarded(), 0);
-        let later = blocked
-            .network
-            .start_boot(id("a", boot), LinkConfig::default());
-        blocked.send(&later, boot..boot + 1).await;
-        drop(later);
-        settle().await;
-    }
-
-    assert_eq!(blocked.discarded(), 8);
-    assert_eq!(blocked.notes().await, Vec::from_iter(0..=65));
 }

@@ -67,18 +67,17 @@ async fn shutdown_delivers_a_backlog_that_ends_with_a_large_message() {
 }
 
 #[tokio::test]
-async fn both_nodes_report_a_backlog_that_outlasts_the_shutdown() {
+async fn backlog_that_outlasts_the_shutdown_is_reported_and_queued() {
     let log = LogCapture::start(Level::WARN);
     let (a, b, _) = pair().await;
-    b.expose("busy", blocked_recorder().0);
+    let local = b.expose("busy", blocked_recorder().0);
     let busy = a.remote(&b, "busy");
     for number in 0..BACKLOG {
         soon(busy.tell(Msg::Note(number))).await.unwrap();
     }
 
     soon(a.links.shutdown()).await;
-    soon(b.links.shutdown()).await;
-    until(|| b.count(LinkCount::MessagesDiscarded) > 1).await;
+    until(|| local.queue_depth() as u64 == BACKLOG - 1).await;
 
     let log = format!("{:?}", log.take());
     assert!(
@@ -86,7 +85,7 @@ async fn both_nodes_report_a_backlog_that_outlasts_the_shutdown() {
         "{log}"
     );
     assert!(log.contains("busy (test/msg)"), "{log}");
-    assert!(log.contains("were discarded"), "{log}");
+    assert_eq!(b.count(LinkCount::MessagesDiscarded), 0);
 }
 
 #[tokio::test]

@@ -230,6 +230,16 @@ pub fn pass_on<M: Send + 'static>(
     Tell::new(&actor.cell, envelope(message, context, is_request))
 }
 
+/// Completes a tell at once. A message that waits for capacity is queued beyond it, as an overdraft.
+///
+/// # Errors
+///
+/// Fails like the tell, and with [`TellError::Full`] if the mailbox has used up its overdraft.
+#[doc(hidden)]
+pub fn overdraw<M: Send + 'static>(tell: Tell<'_, M>) -> Result<(), TellError<M>> {
+    tell.overdraw()
+}
+
 /// Like [`pass_on`], without waiting.
 ///
 /// # Errors

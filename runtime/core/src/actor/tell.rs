@@ -165,6 +165,18 @@ impl<'a, M: Send + 'static> Tell<'a, M> {
         self.take_back()
     }
 
+    /// Completes the tell without waiting. A message in the wait list is queued as an overdraft.
+    pub(crate) fn overdraw(mut self) -> Result<(), TellError<M>> {
+        match self.stage.take().map(|stage| *stage) {
+            None => Ok(()),
+            Some(Stage::Rejected(error)) => Err(error),
+            Some(Stage::Unpolled(key) | Stage::Waiting(key, ..)) => {
+                let queued = deadlock::overdraw(self.cell, &key);
+                queued.map_err(|rejected| self.cell.tell_error(rejected))
+            }
+        }
+    }
+
     /// Returns whether the message is in the mailbox's wait list.
     pub(crate) fn is_waiting(&self) -> bool {
         matches!(

@@ -175,7 +175,7 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Queues a message beyond the capacity and ahead of the waiting senders, to end a deadlock.
+    /// Queues a message beyond the capacity and ahead of the waiting senders.
     /// Returns [`Rejected::Full`] if the [overdraft](MailboxLoad::can_overdraw) is used up.
     pub(crate) fn overdraw(&self, value: T) -> Result<(), Rejected<T>> {
         match &self.kind {

@@ -10,10 +10,12 @@
 //! * The reader starts it under the lock, but checks whether it is running without the lock. The
 //!   reader may therefore see a stopped forwarder as running, but never a running one as stopped.
 //! * It records the credit that it grants for the reader before the sender can receive the grant.
-//! * It can be aborted once its link has ended. Its remaining messages are then discarded and counted.
+//! * It stops with its link, which can first let it overdraw the mailbox. Its remaining messages are
+//!   discarded and counted, and their asks fail.
 
 use std::{
     collections::VecDeque,
+    ops::ControlFlow,
     pin::{Pin, pin},
     sync::{
         Arc, Mutex,
@@ -26,7 +28,7 @@ use treewarden_base::env::thread::spawn_blocking;
 use treewarden_runtime::{AskError, MessageContext, wire};
 
 use super::{
-    inlet::Waited,
+    inlet::{Interruption, Waited},
     mailbox::{Mailbox, Receiver, Succession, drop_refused},
 };
 use crate::{
@@ -38,7 +40,7 @@ use crate::{
 };
 use treewarden_base::sync::MutexExt;
 
-/// A forwarder's future. The link must poll it to completion, or drop it after its end.
+/// A forwarder's future. The link must poll it to completion, or drop it when the link ends.
 pub(crate) type Forwarding = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 pub(super) struct Forwarder<M> {
@@ -244,15 +246,18 @@ impl<M: Send + 'static> Forwarder<M> {
                 Receiver::Actor(_) => {
                     let context = waiting.context;
                     let outcome = waiting.outcome;
-                    self.tell(
+                    let telling = self.tell(
                         mailbox.clone(),
                         message,
                         context,
                         has_reply,
                         outcome,
                         waiting.sequence,
-                    )
-                    .await;
+                    );
+                    // The rest is discarded too, so that the actor sees no gap in the messages.
+                    if telling.await.is_break() {
+                        return;
+                    }
                 }
                 // An endpoint has no waiting `tell`, so the message is offered repeatedly.
                 Receiver::Endpoint(endpoint) => {
@@ -272,7 +277,8 @@ impl<M: Send + 'static> Forwarder<M> {
         }
     }
 
-    /// Waits until the actor that has the name has taken or refused a message.
+    /// Waits until the actor that has the name has taken or refused a message. Breaks if the
+    /// overdraft is used up.
     async fn tell(
         &self,
         mut mailbox: Arc<Mailbox<M>>,
@@ -281,7 +287,7 @@ impl<M: Send + 'static> Forwarder<M> {
         has_reply: bool,
         outcome: Option<Arc<Outcome>>,
         sequence: u64,
-    ) {
+    ) -> ControlFlow<()> {
         loop {
             if let Succession::SameType(successor) = mailbox.succession() {
                 mailbox = successor;
@@ -292,20 +298,23 @@ impl<M: Send + 'static> Forwarder<M> {
 
             // A withdrawn message comes back without its context, and a copy has no receipt.
             let copy = context.as_ref().map(MessageContext::once_more);
-            let until = pin!(self.until_succeeded(&mailbox));
+            let until = pin!(self.until_interrupted(&mailbox));
             let telling = actor.tell(message, context, has_reply, &mailbox.answering, until);
             message = match telling.await {
                 Waited::Withdrawn(message) => message,
-                Waited::Told(Ok(())) => return,
+                Waited::Discarded => return ControlFlow::Break(()),
+                Waited::Told(Ok(())) => return ControlFlow::Continue(()),
                 Waited::Told(Err(error)) => {
                     if let Some(outcome) = outcome {
                         outcome.reject(&error);
                     }
-                    return mailbox.not_told(error, sequence);
+                    mailbox.not_told(error, sequence);
+                    return ControlFlow::Continue(());
                 }
                 Waited::Panicked => {
                     Outcome::nacked(outcome);
-                    return mailbox.panicked(sequence);
+                    mailbox.panicked(sequence);
+                    return ControlFlow::Continue(());
                 }
             };
             context = match &outcome {
@@ -315,17 +324,27 @@ impl<M: Send + 'static> Forwarder<M> {
         }
     }
 
-    /// Waits until the name has passed to an actor that can take decoded messages.
-    async fn until_succeeded(&self, mailbox: &Mailbox<M>) {
+    /// Waits until the name has passed to an actor that can take decoded messages, or the link has
+    /// ended with an overdraft.
+    async fn until_interrupted(&self, mailbox: &Mailbox<M>) -> Interruption {
         loop {
             let added = self.answering.exposures.added.notified();
+            let overdraft_started = self.answering.overdraft_started.notified();
             match mailbox.succession() {
-                Succession::SameType(_) => return,
+                Succession::SameType(_) => return Interruption::Withdraw,
                 // The reader learns of this only from a message, for which the sender needs credit.
                 Succession::OtherType(..) => self.release_credit(),
                 Succession::None | Succession::Incompatible => {}
             }
-            added.await;
+            if self.answering.must_overdraw() {
+                return Interruption::Overdraw;
+            }
+
+            tokio::select! {
+                biased;
+                () = added => {}
+                () = overdraft_started => {}
+            }
         }
     }
 

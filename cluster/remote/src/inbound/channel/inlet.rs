@@ -20,13 +20,22 @@ use crate::{counters::LinkCount, inbound::Answering};
 
 type Told<M> = Result<(), TellError<M>>;
 
-/// A future that resolves when a waiting message should be withdrawn.
-type Until<'a> = Pin<&'a mut (dyn Future<Output = ()> + Send + 'a)>;
+/// A future that resolves when a message should stop waiting for capacity.
+type Until<'a> = Pin<&'a mut (dyn Future<Output = Interruption> + Send + 'a)>;
+
+/// What happens to a message that stops waiting for capacity.
+pub(crate) enum Interruption {
+    Withdraw,
+    /// It enters the mailbox beyond the capacity.
+    Overdraw,
+}
 
 /// The result of a waiting tell.
 pub(crate) enum Waited<M> {
     Told(Told<M>),
     Withdrawn(M),
+    /// The mailbox has used up its overdraft. The message was dropped and counted.
+    Discarded,
     /// The mailbox has panicked, and the message is lost.
     Panicked,
 }
@@ -123,6 +132,27 @@ struct Telling<'a, M: Send + 'static> {
     answering: &'a Answering,
 }
 
+impl<M: Send + 'static> Telling<'_, M> {
+    fn overdraw(&mut self) -> Waited<M> {
+        let telling = self.telling.take();
+        match offering(|| telling.map_or(Ok(()), guest::overdraw)) {
+            Some(Err(TellError::Full(message))) => {
+                self.discard(message);
+                Waited::Discarded
+            }
+            Some(told) => Waited::Told(told),
+            None => Waited::Panicked,
+        }
+    }
+
+    fn discard(&self, message: M) {
+        drop_refused(message, AskError::Disconnected);
+        self.answering
+            .counters()
+            .add(LinkCount::MessagesDiscarded, 1);
+    }
+}
+
 impl<M: Send + 'static> Future for Telling<'_, M> {
     type Output = Waited<M>;
 
@@ -134,13 +164,14 @@ impl<M: Send + 'static> Future for Telling<'_, M> {
         let waited = match offering(|| Pin::new(telling).poll(cx)) {
             Some(Poll::Ready(told)) => Waited::Told(told),
             None => Waited::Panicked,
-            Some(Poll::Pending) => {
-                std::task::ready!(self.until.as_mut().poll(cx));
-
-                // The mailbox may have taken the message just now.
-                let withdrawn = self.telling.take().and_then(Tell::cancel);
-                withdrawn.map_or(Waited::Told(Ok(())), Waited::Withdrawn)
-            }
+            Some(Poll::Pending) => match std::task::ready!(self.until.as_mut().poll(cx)) {
+                Interruption::Withdraw => {
+                    // The mailbox may have taken the message just now.
+                    let withdrawn = self.telling.take().and_then(Tell::cancel);
+                    withdrawn.map_or(Waited::Told(Ok(())), Waited::Withdrawn)
+                }
+                Interruption::Overdraw => self.overdraw(),
+            },
         };
         self.telling = None;
         Poll::Ready(waited)
@@ -150,10 +181,7 @@ impl<M: Send + 'static> Future for Telling<'_, M> {
 impl<M: Send + 'static> Drop for Telling<'_, M> {
     fn drop(&mut self) {
         if let Some(message) = self.telling.take().and_then(Tell::cancel) {
-            drop_refused(message, AskError::Disconnected);
-            self.answering
-                .counters()
-                .add(LinkCount::MessagesDiscarded, 1);
+            self.discard(message);
         }
     }
 }

@@ -161,14 +161,6 @@ impl<M: Send + 'static> Mailbox<M> {
     }
 
     pub(super) fn refused(&self, sequence: u64, reason: Nack) {
-        // Without a link, the sender gets no nack, so only this node can report the loss.
-        if reason != Nack::Undecodable
-            && self.answering.has_link_ended()
-            && let Receiver::Actor(actor) = &self.target
-        {
-            return self.answering.report_discarded(&actor.path(), reason);
-        }
-
         let counters = self.answering.counters();
         counters.add(
             match reason {

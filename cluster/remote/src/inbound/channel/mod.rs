@@ -5,8 +5,9 @@
 //! credit bounds. A slow actor therefore fills only its own window.
 //!
 //! Messages stay in order because there is one reader, and it bypasses the backlog only when no
-//! forwarder is running. Before a newer link of the same boot is read, the forwarders of the older
-//! one stop, and their backlogs are discarded and counted. See [`backlogs`](super::backlogs).
+//! forwarder is running. When the link ends, its forwarders stop first. Their backlogs enter the
+//! mailboxes as an overdraft, or are discarded and counted. A newer link from the same node
+//! therefore starts with empty backlogs.
 //!
 //! A channel belongs to a name. When the name passes to another actor, the messages that have not
 //! entered a mailbox go to that actor, like those that are still in transit. Only a backlog that was
@@ -26,7 +27,7 @@ mod inlet;
 mod mailbox;
 
 use std::{
-    any::{Any, TypeId},
+    any::Any,
     collections::VecDeque,
     marker::PhantomData,
     sync::{Arc, Mutex},
@@ -81,12 +82,6 @@ pub(crate) trait Inbound: Send {
         payload: Vec<u8>,
         context: Option<&WireContext<'_>>,
     ) -> Result<Option<Forwarding>, Overrun>;
-
-    /// Returns the Rust type as which the messages enter the mailbox.
-    fn message_type(&self) -> TypeId;
-
-    /// Starts the forwarder, unless it is running. Messages wait until its future is polled.
-    fn start_forwarder(&self) -> Option<Forwarding>;
 
     /// Closes the channel. The sender is notified once all messages are in the mailbox.
     fn close(self: Box<Self>);
@@ -498,14 +493,6 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Inbound for Channel<W, M> {
                 credit: Some(bytes),
             }])
         }))
-    }
-
-    fn message_type(&self) -> TypeId {
-        TypeId::of::<M>()
-    }
-
-    fn start_forwarder(&self) -> Option<Forwarding> {
-        self.forwarder.line_up(None)
     }
 
     fn close(self: Box<Self>) {
