@@ -320,7 +320,7 @@ impl Actor for Crawler {
 
 #[tokio::test(start_paused = true)]
 async fn workers_can_push_to_their_own_full_queue() {
-    for workers in [1, 4] {
+    for workers in [1, 4, 12] {
         let system = System::new("test");
         let queue = WorkQueue::new(2);
         let _crawlers: Vec<_> = (0..workers)

@@ -151,10 +151,12 @@ impl Waits {
             waits.rotate_left(position);
             let cycle = Arc::new(self.describe(&waits));
 
+            // A wait for a work queue is for all its workers, although the cycle names only one. Each
+            // worker that was not traced would hold up the queue again until its next probe.
             let mut is_new = false;
-            for step in &cycle.0 {
-                is_new |= !step.actor.core().is_traced();
-                step.actor.core().trace();
+            for actor in waits.iter().flat_map(|wait| &self.graph.get(*wait).targets) {
+                is_new |= !actor.core().is_traced();
+                actor.core().trace();
             }
             if self.overdraft_log.admits(LOG_PAUSE) || is_new {
                 findings.broken.get_or_insert_with(|| cycle.clone());
