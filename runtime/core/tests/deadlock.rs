@@ -349,7 +349,10 @@ async fn failed_actor_exits_although_blocking_work_fills_its_mailbox() {
         let (report, told) = oneshot::channel();
         let flood = move || {
             begin.send(()).unwrap();
-            let tell = |_| myself.blocking_tell(Msg::Note, 20 * SECOND);
+            let tell = |_| {
+                let told = myself.blocking_tell(Msg::Note, 20 * SECOND);
+                told.map_err(|error| format!("{error:?}"))
+            };
             report.send((0..100).try_for_each(tell)).unwrap();
         };
         let (fail, failure) = oneshot::channel();
