@@ -511,3 +511,37 @@ async fn deadlock_ends_although_its_first_senders_are_plain_threads() {
     let have_ended = || feeders.iter().all(std::thread::JoinHandle::is_finished);
     treewarden_test_support::until("the deadlock has ended", have_ended).await;
 }
+
+#[tokio::test(start_paused = true)]
+async fn long_wait_at_an_actor_that_takes_messages_is_not_logged() {
+    let log = LogCapture::start(Level::WARN);
+    let weigh = |msg: &Msg| if matches!(msg, Msg::Note) { 100 } else { 1 };
+    let busy = Scene::new().talker_with("busy", Mailbox::bounded(100).weigh(100, weigh));
+    for _ in 0..60 {
+        busy.try_tell(Msg::Sleep(SECOND / 2)).unwrap();
+    }
+
+    // The note fits only into the empty mailbox.
+    let began = Instant::now();
+    busy.tell(Msg::Note).await.unwrap();
+    assert!(began.elapsed() > 25 * SECOND);
+    assert_eq!(lines(&log), Vec::<String>::new());
+}
+
+#[tokio::test(start_paused = true)]
+async fn stuck_actor_is_logged_although_its_senders_give_up() {
+    let log = LogCapture::start(Level::WARN);
+    let stuck = Scene::new().talker("stuck");
+    for _ in 0..3 {
+        stuck.tell(Msg::Sleep(600 * SECOND)).await.unwrap();
+    }
+
+    for _ in 0..50 {
+        let stuck = stuck.clone();
+        tokio::spawn(async move { stuck.ask(Msg::Count).timeout(5 * SECOND).await });
+        tokio::time::sleep(SECOND / 2).await;
+    }
+    let lines = lines(&log);
+    assert_eq!(lines.len(), 2, "after 10 s and after 20: {lines:#?}");
+    assert!(lines[0].contains("has not taken a message for 10 s"));
+}

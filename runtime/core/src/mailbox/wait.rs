@@ -48,8 +48,6 @@ impl WaitKey {
 /// A snapshot of a non-empty wait list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct WaitersView {
-    /// The ticket of the sender that has waited longest.
-    pub(crate) front: u64,
     /// The ticket of the last sender.
     pub(crate) last: u64,
     pub(crate) count: usize,
@@ -317,9 +315,7 @@ impl Senders {
     }
 
     fn look(&mut self) -> Option<WaitersView> {
-        let ends = self.line.front().zip(self.line.back());
-        let view = ends.map(|(front, back)| WaitersView {
-            front: front.ticket,
+        let view = self.line.back().map(|back| WaitersView {
             last: back.ticket,
             count: self.waiting,
         });
@@ -396,13 +392,7 @@ mod tests {
     fn list_is_watched_from_first_sender_until_found_empty() {
         let mut line = WaitList::new();
         let waker = Waker::noop();
-        let view = |front, count| {
-            Some(WaitersView {
-                front,
-                last: 2,
-                count,
-            })
-        };
+        let view = |count| Some(WaitersView { last: 2, count });
         assert_eq!(line.look(), None);
 
         // Only the first sender has to start the watch.
@@ -412,14 +402,14 @@ mod tests {
 
         // A cancelled sender is neither counted nor woken.
         line.cancel(&keys[1]);
-        assert_eq!(line.look(), view(0, 2));
+        assert_eq!(line.look(), view(2));
         let waiting = keys.each_ref().map(|key| line.holds(key.ticket()));
         assert_eq!(waiting, [true, false, true]);
         assert_eq!(line.wakers(None, 2).len(), 2);
         assert_eq!(line.wakers(Some(0), 2).len(), 1);
 
         line.pop_front();
-        assert_eq!(line.look(), view(2, 1));
+        assert_eq!(line.look(), view(1));
         line.pop_front();
 
         // The list keeps its memory while it is watched.

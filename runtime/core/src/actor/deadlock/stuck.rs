@@ -3,9 +3,12 @@
 //! 1. The first sender in a wait list registers the list to be [watched](DeadlockDetector::watch).
 //! 2. A task checks all watched lists once per second. An empty list is no longer watched. Each
 //!    runtime with a waiting sender gets such a task, because the others may not be driven.
-//! 3. If the first sender is unchanged, the list is stuck. Its actor is probed, and its senders are
+//! 3. If the actor has taken no message, the list is stuck. The actor is probed, and the senders are
 //!    woken, so that their waits register. A probe would miss a tell that has a waker of its own,
 //!    as in a `FuturesUnordered`. Each sender is woken once, and again after each warning.
+//!
+//! The list itself does not show progress: a sender may give up at a stuck actor, and a heavy
+//! message may wait long at a busy one.
 
 use std::{
     collections::VecDeque,
@@ -41,8 +44,8 @@ pub(super) struct WatchedLists {
 
 struct WatchedList {
     target: Weak<dyn Target>,
-    /// The sender at the front, as of the last check.
-    front: Option<Front>,
+    /// The actor's progress, as of the last check.
+    progress: Option<Progress>,
     /// The last ticket whose sender was woken.
     woken: Option<u64>,
     /// The waiting time at which the next warning is logged.
@@ -50,8 +53,9 @@ struct WatchedList {
 }
 
 #[derive(Clone, Copy)]
-struct Front {
-    ticket: u64,
+struct Progress {
+    /// The number of messages that the actor has taken.
+    handled: u64,
     since: Instant,
 }
 
@@ -65,7 +69,7 @@ impl DeadlockDetector {
     fn watch_target(self: &Arc<Self>, target: Weak<dyn Target>) {
         self.lists.locked().lists.push_back(WatchedList {
             target: target.clone(),
-            front: None,
+            progress: None,
             woken: None,
             next_warning: FIRST_WARNING,
         });
@@ -139,10 +143,11 @@ impl DeadlockDetector {
         let Some(view) = target.waiting_senders() else {
             return false;
         };
-        let Some(Front { since, .. }) = list.front.filter(|front| front.ticket == view.front)
+        let handled = target.core().handled();
+        let Some(Progress { since, .. }) = list.progress.filter(|last| last.handled == handled)
         else {
-            list.front = Some(Front {
-                ticket: view.front,
+            list.progress = Some(Progress {
+                handled,
                 since: now,
             });
             list.next_warning = FIRST_WARNING;
