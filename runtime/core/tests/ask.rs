@@ -275,3 +275,31 @@ async fn loops_of_calls_that_never_wait_yield_to_other_tasks() {
         assert!(other.is_finished(), "{call}");
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn ask_past_its_deadline_expires_and_displaces_nothing() {
+    let mailboxes = [
+        Mailbox::bounded(2).overflow(Overflow::DropOldest),
+        Mailbox::bounded(2).fair_by(|msg: &Msg| matches!(msg, Msg::Add(_))),
+        Mailbox::default(),
+    ];
+    for mailbox in mailboxes {
+        let system = system();
+        let options = SpawnOptions::new().mailbox(mailbox);
+        let actor = system.spawn_with(options, Puppet::default()).unwrap();
+        let past = Instant::now();
+        tokio::time::sleep(SECOND).await;
+        actor.try_tell(Msg::Add(1)).unwrap();
+        actor.try_tell(Msg::Add(1)).unwrap();
+
+        let own = actor.ask(Msg::Total).deadline(past).await;
+        let late = MessageContext::new().with_deadline(past);
+        let inherited = late.scope(actor.ask(Msg::Total)).await;
+        assert_eq!([own, inherited], [Err(AskError::Expired); 2]);
+
+        tokio::time::sleep(SECOND).await;
+        assert_eq!(actor.ask(Msg::Total).await, Ok(2));
+        assert_eq!(system.dead_letters().count(DeadLetterReason::Expired), 2);
+        assert_eq!(system.dead_letters().total(), 2);
+    }
+}

@@ -17,6 +17,8 @@ use crate::common::{Msg, Puppet};
 /// A timeout that only a hang reaches.
 const LONG: Duration = Duration::from_secs(60);
 const SHORT: Duration = Duration::from_millis(5);
+/// A timeout that lets a busy machine send a request before its deadline.
+const TIME_TO_SEND: Duration = Duration::from_millis(500);
 
 /// Returns an actor with one slot in its mailbox. It runs only while the runtime is driven.
 fn idle_runtime() -> (Runtime, ActorRef<Msg>) {
@@ -76,9 +78,9 @@ fn async_code_gets_an_error_and_sends_nothing() {
 #[test]
 fn timeouts_expire_while_the_runtime_stands_still() {
     let (runtime, actor) = idle_runtime();
-    let queued = actor.blocking_ask(Msg::Total, SHORT);
+    let queued = actor.blocking_ask(Msg::Total, TIME_TO_SEND);
     assert_eq!(queued, Err(BlockingAskError::Failed(AskError::Timeout)));
-    let waiting = actor.blocking_ask(Msg::Total, SHORT);
+    let waiting = actor.blocking_ask(Msg::Total, TIME_TO_SEND);
     assert_eq!(waiting, Err(BlockingAskError::Failed(AskError::Expired)));
     let told = actor.blocking_tell(Msg::Add(7), Duration::ZERO);
     assert!(matches!(told, Err(BlockingTellError::Timeout(Msg::Add(7)))));
@@ -180,9 +182,9 @@ fn blocking_ask_gives_up_at_an_earlier_deadline() {
         let began = tokio::time::Instant::now();
         let ask = actor.ask(Msg::Total);
         let ask = if is_in_context {
-            ask.context(MessageContext::new().with_deadline(began + SHORT))
+            ask.context(MessageContext::new().with_deadline(began + TIME_TO_SEND))
         } else {
-            ask.deadline(began + SHORT)
+            ask.deadline(began + TIME_TO_SEND)
         };
         let answer = ask.blocking(LONG);
         assert_eq!(answer, Err(BlockingAskError::Failed(AskError::Timeout)));
@@ -192,14 +194,18 @@ fn blocking_ask_gives_up_at_an_earlier_deadline() {
 
 #[test]
 fn blocking_ask_without_time_does_not_eject_its_worker() {
-    for (timeout, is_ejected) in [(Duration::ZERO, false), (SHORT, true)] {
+    let cases = [
+        (Duration::ZERO, AskError::Expired, false),
+        (TIME_TO_SEND, AskError::Timeout, true),
+    ];
+    for (timeout, error, is_ejected) in cases {
         let (_runtime, actor) = idle_runtime();
         let ejection = Ejection::after(1).share_max(1.0);
         let router = Router::builder(Routing::RoundRobin).eject(ejection).build();
         router.add(actor);
 
         let asked = router.blocking_ask(Msg::Total, timeout);
-        assert_eq!(asked, Err(BlockingAskError::Failed(AskError::Timeout)));
+        assert_eq!(asked, Err(BlockingAskError::Failed(error)));
         assert_eq!(router.workers()[0].is_ejected, is_ejected, "{timeout:?}");
     }
 }

@@ -20,6 +20,7 @@ use crate::{
         deadlock::{self, ExitWatch, Question, Registration, Wait},
         reference::ActorRef,
     },
+    base::dead_letter_reason::DeadLetterReason,
     mailbox::{Joined, MessageHeader, Rejected, Stop, WaitKey},
     message::{
         coop,
@@ -99,6 +100,11 @@ impl More {
             }
         }
     }
+
+    /// Returns whether the effective deadline has passed.
+    fn is_late(&self) -> bool {
+        self.deadline.is_some_and(|at| at <= Instant::now())
+    }
 }
 
 // The question is moved out, and never pinned.
@@ -146,7 +152,8 @@ where
     }
 
     /// Gives up at `deadline`. If the request is still in the mailbox then, it is dropped there
-    /// too.
+    /// too. If the deadline has passed at the first poll, the request is not queued, and the ask
+    /// fails with [`AskError::Expired`].
     pub fn deadline(mut self, deadline: Instant) -> Self {
         self.more.get_or_insert_default().deadline = Some(deadline);
         self
@@ -233,11 +240,16 @@ where
         }
 
         let (reply, answer) = Reply::channel(cx.waker().clone());
+        let mut is_expired = false;
         // `more` holds the rarely used options. A plain ask that inherits no context needs none.
         let context = if self.more.is_none() && !scope::inherits() {
             None
         } else {
-            self.more.get_or_insert_default().make_context()
+            let more = self.more.get_or_insert_default();
+            let context = more.make_context();
+            // A closed mailbox rejects the request below, so that the caller learns of the stop.
+            is_expired = more.is_late() && !cell.queue.is_closed();
+            context
         };
         // Without a context, the header holds two addresses that the reply will write to, so that
         // the target can prefetch them.
@@ -249,6 +261,11 @@ where
             message: question(reply),
             header,
         };
+        if is_expired {
+            // The request would never be handled, but it could displace a message that would be.
+            cell.discard(envelope, DeadLetterReason::Expired);
+            return Err(AskError::Expired);
+        }
         if let Err(rejected) = cell.push(envelope) {
             wait_for_room(cell, rejected, &mut self.more, cx)?;
         }
