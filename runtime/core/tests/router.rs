@@ -1265,3 +1265,52 @@ async fn blocking_tell_leaves_a_crashed_worker_for_another_one() {
     pool.add(Duration::ZERO, Mailbox::default());
     told.await.unwrap().unwrap();
 }
+
+#[tokio::test(start_paused = true)]
+async fn routed_tell_displaces_only_if_no_worker_has_capacity() {
+    let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
+    let mailbox = Mailbox::bounded(4).fair_by(|msg: &Msg| matches!(msg, Msg::Count));
+    pool.add(Duration::ZERO, mailbox.clone());
+    pool.add(Duration::ZERO, mailbox);
+    settle().await;
+    let shed = || pool.system.dead_letters().total();
+
+    // The workers do not run in between. Another key has the whole mailbox of the first one.
+    for _ in 0..4 {
+        pool.workers[0].try_tell(Msg::Wait(Arc::default())).unwrap();
+    }
+    for _ in 0..4 {
+        pool.router.try_tell(Msg::Count).unwrap();
+    }
+    assert_eq!((shed(), pool.workers[1].queue_depth()), (0, 4));
+
+    pool.router.try_tell(Msg::Count).unwrap();
+    assert_eq!(shed(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn heavy_tell_goes_to_a_worker_that_can_hold_it() {
+    let limited_to = |bytes_max| Mailbox::bounded(1).weigh(bytes_max, |_: &Msg| 500);
+    for routing in ALL {
+        // The policy selects fewer workers than these, so the scan passes over some too.
+        let mut pool = Pool::empty(seeded(routing));
+        for _ in 0..6 {
+            pool.add(Duration::ZERO, limited_to(100));
+        }
+        let told = pool.router.tell(Msg::Count).await;
+        assert!(matches!(told, Err(RouteError::TooHeavy(_))), "{told:?}");
+
+        // Most of these tells find the large worker full, and wait for it.
+        pool.add(Duration::ZERO, limited_to(1000));
+        for _ in 0..14 {
+            soon(pool.router.tell(Msg::Count)).await.unwrap();
+        }
+        settle().await;
+        assert_eq!(pool.handled()[6], 14, "{routing:?}");
+
+        // A key stays with its owner.
+        let by_key = |key| pool.router.try_tell_by(&key, Msg::Count);
+        let mut told = (0..20).map(by_key);
+        assert!(told.any(|told| matches!(told, Err(RouteError::TooHeavy(_)))));
+    }
+}

@@ -55,11 +55,12 @@ pub(super) struct Locked<T> {
     next: PeekSlot<T>,
 }
 
-/// Whether a message that is not accepted counts as refused.
+/// Whether a shedding or fair queue is the last one to which a message is offered.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Offer {
     Final,
-    /// The sender may still deliver the message elsewhere, so it is not counted.
+    /// The sender may still deliver the message elsewhere. It therefore displaces no other message,
+    /// and does not count as refused.
     Probe,
 }
 
@@ -226,6 +227,7 @@ impl<T> Locked<T> {
             // The discipline refuses the new message, even if there is capacity.
             Admission::Newcomer => false,
             Admission::Others { .. } if shortage.is_none() => true,
+            Admission::Others { .. } if offer == Offer::Probe => false,
             // At most `count` messages of this total weight may be displaced. The new message must
             // fit by count and by weight once they are gone.
             Admission::Others {

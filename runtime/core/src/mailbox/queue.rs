@@ -148,7 +148,8 @@ impl<T> Queue<T> {
         }
     }
 
-    /// Like [`try_push`](Self::try_push), but does not count a returned message as refused.
+    /// Like [`try_push`](Self::try_push), but a shedding or fair queue displaces nothing, and does
+    /// not count a returned message as refused.
     pub(crate) fn probe(&self, value: T) -> Result<Pushed<T>, Rejected<T>> {
         match &self.kind {
             Kind::Fifo { .. } => self.try_push(value),

@@ -361,7 +361,8 @@ impl<M> Cell<M> {
         }
     }
 
-    /// Like [`push`](Self::push), but does not count a returned message as refused.
+    /// Like [`push`](Self::push), but a shedding or fair mailbox displaces nothing, and does not
+    /// count a returned message as refused.
     pub(crate) fn probe(&self, envelope: Envelope<M>) -> Result<(), Rejected<Envelope<M>>> {
         self.pushed_otherwise(self.queue.probe(envelope))
     }

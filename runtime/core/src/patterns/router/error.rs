@@ -13,7 +13,8 @@ pub enum RouteError<M> {
     /// All eligible workers are full. This is returned for [`try_tell`](super::Router::try_tell),
     /// and for [`tell`](super::Router::tell) where the policy of the mailbox is to refuse.
     Full(M),
-    /// The message weighs more than the mailbox of the chosen worker may hold.
+    /// The message weighs more than the mailbox of any eligible worker may hold, or for a keyed
+    /// message, that of its owner.
     TooHeavy(M),
 }
 

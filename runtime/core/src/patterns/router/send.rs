@@ -128,6 +128,7 @@ pub(super) fn queue<R: Routes>(
     let balancer = router.balancer();
     let mut passed_over = Vec::new();
     let mut first_full = None;
+    let mut too_small = None;
 
     // After `CHOICES` attempts, try the remaining targets in sequence, because running the policy
     // gets slower with each full target. A router that prefers near targets scans twice: first the
@@ -182,7 +183,16 @@ pub(super) fn queue<R: Routes>(
                 unreachable.push(targets[index].identity());
                 message = unsent;
             }
-            Err(Refusal::Final(error)) => return Tried::Failed(Unrouted::Failed(error)),
+            Err(Refusal::Final(error)) if key.is_some() => {
+                return Tried::Failed(Unrouted::Failed(error));
+            }
+            Err(Refusal::Final(error)) => {
+                message = match R::Target::reclaim(error) {
+                    Ok(unsent) => unsent,
+                    Err(error) => return Tried::Failed(Unrouted::Failed(error)),
+                };
+                too_small = Some(index);
+            }
         }
         // The scan visits each target once, so only the choices of the policy are recorded.
         if key.is_some() || passed_over.len() < CHOICES {
@@ -191,17 +201,20 @@ pub(super) fn queue<R: Routes>(
     }
 
     // The caller may wait at a full target. Without one, no target can take the message.
-    match first_full {
-        // The probes were not counted. One last offer lets the first choice count the message.
-        Some(index) if targets[index].sheds_load() => match targets[index].try_tell(message) {
-            Ok(()) => Tried::Queued,
-            Err(Refusal::Full(unsent) | Refusal::Ended(unsent) | Refusal::Unreachable(unsent)) => {
-                Tried::Full(index, unsent)
-            }
-            Err(Refusal::Final(error)) => Tried::Failed(Unrouted::Failed(error)),
-        },
-        Some(index) => Tried::Full(index, message),
-        None => Tried::Failed(Unrouted::NobodyEligible(message)),
+    let index = match (first_full, too_small) {
+        (Some(index), _) if !targets[index].sheds_load() => return Tried::Full(index, message),
+        (Some(index), _) | (None, Some(index)) => index,
+        (None, None) => return Tried::Failed(Unrouted::NobodyEligible(message)),
+    };
+
+    // One last offer lets a target that sheds load displace other messages, or count this one,
+    // which a probe does not. A target that is too small returns its error again.
+    match targets[index].try_tell(message) {
+        Ok(()) => Tried::Queued,
+        Err(Refusal::Full(unsent) | Refusal::Ended(unsent) | Refusal::Unreachable(unsent)) => {
+            Tried::Full(index, unsent)
+        }
+        Err(Refusal::Final(error)) => Tried::Failed(Unrouted::Failed(error)),
     }
 }
 

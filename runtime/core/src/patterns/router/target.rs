@@ -26,7 +26,7 @@ pub trait Target: Send + Sync + 'static {
     type Message: Send + 'static;
     /// The type of the target's name.
     type Name: fmt::Display + Send;
-    /// The error for a message that no other target would accept either. It contains the message.
+    /// The error for a message that the target can never accept. It contains the message.
     type TellError: Send;
     /// The error of a failed ask.
     type AskError: Send;
@@ -76,10 +76,17 @@ pub trait Target: Send + Sync + 'static {
     fn try_tell(&self, message: Self::Message) -> Result<(), RefusalOf<Self>>;
 
     /// Like `try_tell`, for a message that may still go to another target. A target that sheds load
-    /// does not count the message if it returns it.
+    /// displaces nothing for the message, and does not count the message if it returns it.
     #[doc(hidden)]
     fn probe(&self, message: Self::Message) -> Result<(), RefusalOf<Self>> {
         self.try_tell(message)
+    }
+
+    /// Returns the message of a [final](Refusal::Final) error if it exceeds only this target's own
+    /// limit. Otherwise returns the error.
+    #[doc(hidden)]
+    fn reclaim(error: Self::TellError) -> Result<Self::Message, Self::TellError> {
+        Err(error)
     }
 
     /// Queues a message, waiting for capacity.
@@ -129,7 +136,8 @@ pub enum Refusal<M, E> {
     /// The target is unreachable, but may still appear available. It must not be selected again for
     /// this message.
     Unreachable(M),
-    /// No other target would accept the message either.
+    /// The target can never accept the message. No other target would either, unless
+    /// `Target::reclaim` returns the message.
     Final(E),
 }
 

@@ -127,6 +127,14 @@ impl<M: Send + 'static> Target for Worker<M> {
         probed.map_err(|rejected| refusal(cell.tell_error(rejected)))
     }
 
+    /// Each mailbox has its own weight limit.
+    fn reclaim(error: TellError<M>) -> Result<M, TellError<M>> {
+        match error {
+            TellError::TooHeavy(message) => Ok(message),
+            error => Err(error),
+        }
+    }
+
     async fn tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         let tell = DirectTell::new(self.reference.tell(message), Tell::cancel);
         tell.await.map_err(refusal)
