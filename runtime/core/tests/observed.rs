@@ -181,3 +181,30 @@ fn deduplicated(lines: Vec<String>) -> Vec<String> {
     }
     kept
 }
+
+#[tokio::test(flavor = "current_thread")]
+async fn code_that_creates_the_handlers_future_runs_in_the_span() {
+    struct Eager;
+
+    impl Actor for Eager {
+        type Msg = Reply<()>;
+        type Error = Failure;
+
+        fn handle(
+            &mut self,
+            reply: Reply<()>,
+            _: &mut Context<Self>,
+        ) -> impl Future<Output = Result<(), Failure>> + Send {
+            tracing::info!(target: "test", is_eager = true);
+            reply.send(());
+            std::future::ready(Ok(()))
+        }
+    }
+
+    let notes = Notes::default();
+    let _guard = treewarden_testkit::subscribe(notes.clone());
+    let eager = System::new("test").spawn(Observed::new(Eager));
+    eager.ask(|reply| reply).await.unwrap();
+    let lines = deduplicated(notes.take());
+    assert_eq!(lines[1..], ["enter 1", "event is_eager=true", "exit 1"]);
+}

@@ -187,12 +187,12 @@ impl<A: Actor> Actor for Observed<A> {
         #[cfg(feature = "metrics")]
         let measured = self.meters.begin(label);
         let mut wrapped = cx.wrapped();
-        let handling = self.actor.handle(message, &mut wrapped);
 
         // If this span is filtered out, the current one is the sender's.
         let own_span = span.clone();
         let handled = async {
-            let handled = handling.await;
+            // The call is in the span too, because a handler may do work before it returns a future.
+            let handled = self.actor.handle(message, &mut wrapped).await;
             if handled.is_err() {
                 own_span.record("otel.status_code", "ERROR");
             }
