@@ -58,6 +58,25 @@ async fn name_is_free_as_soon_as_a_caller_learns_that_its_actor_is_gone() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn name_is_not_found_once_a_caller_learns_that_its_actor_is_gone() {
+    let system = system();
+    let actor = system.spawn_named("puppet", Puppet::default()).unwrap();
+
+    let (report, seen) = tokio::sync::oneshot::channel();
+    let reply = Reply::from_fn(move |_| {
+        let registry = system.registry();
+        let found = registry.lookup::<Msg>("puppet");
+        report.send((found, registry.names())).unwrap();
+    });
+    actor.try_tell(Msg::Total(reply)).unwrap();
+    actor.stop();
+
+    let (found, names) = soon(seen).await.unwrap();
+    assert!(matches!(found, Err(LookupError::NotFound { .. })));
+    assert!(names.is_empty(), "{names:?}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn name_that_looks_like_a_number_gets_a_path_of_its_own() {
     let system = system();
     let unnamed = system.spawn(Puppet::default());

@@ -33,6 +33,14 @@ struct Named {
     is_gone: fn(&dyn Any) -> bool,
 }
 
+impl Named {
+    /// Returns whether the address still has its name. Senders learn that an address is gone before
+    /// it has removed its names.
+    fn is_held(&self) -> bool {
+        !(self.is_gone)(&*self.reference)
+    }
+}
+
 fn is_gone<M: 'static>(reference: &dyn Any) -> bool {
     let reference = reference.downcast_ref::<ActorRef<M>>();
     reference.is_some_and(ActorRef::is_gone)
@@ -55,10 +63,7 @@ impl Registry {
         let mut names = self.names.write(&name);
         match names.get(&name) {
             Some(holder) if holder.id == target.id() => return Ok(()),
-            // Senders learn that an address is gone before it has removed its names.
-            Some(holder) if !(holder.is_gone)(&*holder.reference) => {
-                return Err(NameTaken { name });
-            }
+            Some(holder) if holder.is_held() => return Err(NameTaken { name }),
             _ => {}
         }
 
@@ -89,7 +94,7 @@ impl Registry {
     /// [`LookupError::OtherType`] if the actor has another message type.
     pub fn lookup<M: Send + 'static>(&self, name: &str) -> Result<ActorRef<M>, LookupError> {
         let names = self.names.read(name);
-        let Some(named) = names.get(name) else {
+        let Some(named) = names.get(name).filter(|named| named.is_held()) else {
             return Err(LookupError::NotFound { name: name.into() });
         };
         named
@@ -116,7 +121,10 @@ impl Registry {
     pub fn names(&self) -> Vec<Arc<str>> {
         let shards = self.names.read_all();
         shards
-            .flat_map(|names| names.keys().cloned().collect::<Vec<_>>())
+            .flat_map(|names| {
+                let held = names.iter().filter(|(_, named)| named.is_held());
+                held.map(|(name, _)| name.clone()).collect::<Vec<_>>()
+            })
             .collect()
     }
 
