@@ -64,6 +64,8 @@ pub(super) struct Sample {
     pub(super) completed: u32,
     pub(super) latency_sum: Duration,
     pub(super) overloaded: u32,
+    /// The part of `latency_sum` that belongs to the overloaded calls.
+    pub(super) overloaded_latency_sum: Duration,
     /// Calls that began before the window and ended in it. They are not part of `completed`.
     pub(super) late: u32,
     pub(super) late_overloaded: u32,
@@ -74,11 +76,16 @@ pub(super) struct Sample {
 
 impl Sample {
     fn latency_mean_s(self) -> f64 {
-        self.latency_sum.as_secs_f64() / f64::from(self.completed.max(1))
+        self.latency_mean().as_secs_f64()
     }
 
+    /// Returns the mean latency of all calls, but at least that of the successes. Timeouts may
+    /// raise it, but fast rejections must not lower it: their latency is not the service's.
     fn latency_mean(self) -> Duration {
-        self.latency_sum / self.completed.max(1)
+        let of_all = self.latency_sum / self.completed.max(1);
+        let successes = self.completed - self.overloaded;
+        let of_successes = (self.latency_sum - self.overloaded_latency_sum) / successes.max(1);
+        of_all.max(of_successes)
     }
 
     fn late_overloaded_share(self) -> f64 {

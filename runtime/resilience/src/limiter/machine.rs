@@ -242,7 +242,10 @@ impl Limiter {
         let sample = &mut learning.sample;
         sample.completed += 1;
         sample.latency_sum = sample.latency_sum.saturating_add(latency);
-        sample.overloaded += u32::from(overloaded || too_slow);
+        if overloaded || too_slow {
+            sample.overloaded += 1;
+            sample.overloaded_latency_sum = sample.overloaded_latency_sum.saturating_add(latency);
+        }
         sample.in_flight_max = sample.in_flight_max.max(in_flight);
 
         // A window needs both its minimum duration and its minimum number of calls.

@@ -672,3 +672,47 @@ fn gradient_falls_to_its_lowest_limit_while_all_calls_are_overloaded() {
         assert_eq!(window(&limiter, "x", &mut now), 1);
     }
 }
+
+/// Runs 100 clients for 10 s against a service whose successes take 10 ms at any load, and returns
+/// the resulting limit. `failing` of ten calls fail after `fails_after`, until `failing_for` is over.
+fn limit_after_failures(failing: u32, fails_after: Duration, failing_for: Duration) -> u32 {
+    let limiter = LimiterConfig::default().build().unwrap();
+    let began = Instant::now();
+    let mut served: VecDeque<(Instant, InFlight)> = VecDeque::new();
+    let mut failed: VecDeque<(Instant, InFlight)> = VecDeque::new();
+    let mut number = 0;
+    for now in (0..10_000).map(|elapsed_ms| began + ms(elapsed_ms)) {
+        while served.front().is_some_and(|(end, _)| *end <= now) {
+            served.pop_front().unwrap().1.success(now);
+        }
+        while failed.front().is_some_and(|(end, _)| *end <= now) {
+            failed.pop_front().unwrap().1.overloaded(now);
+        }
+
+        while limiter.in_flight() < 100
+            && let Ok(call) = limiter.try_acquire(now)
+        {
+            number += 1;
+            if now < began + failing_for && number % 10 < failing {
+                failed.push_back((now + fails_after, call));
+            } else {
+                served.push_back((now + ms(10), call));
+            }
+        }
+    }
+    limiter.limit()
+}
+
+#[test]
+fn some_fast_rejections_do_not_lower_the_baseline() {
+    for rejected in 0..10 {
+        let limit = limit_after_failures(rejected, ms(1), ms(100));
+        assert!(limit >= 100, "{rejected} of 10 rejected: {limit}");
+    }
+}
+
+#[test]
+fn slow_failures_at_any_load_are_part_of_the_baseline() {
+    let limit = limit_after_failures(3, ms(40), secs(10));
+    assert!(limit >= 50, "{limit}");
+}
