@@ -362,3 +362,32 @@ async fn group_restart_removes_a_killed_server_whose_listener_ended() {
     assert!(!is_of_server, "{lines:?}");
     assert_eq!(tree.which_children().await.unwrap().len(), 1);
 }
+
+#[tokio::test(start_paused = true)]
+async fn clients_stay_in_the_backlog_if_the_last_slot_is_taken_later() {
+    let log = Log::default();
+    let served = log.clone();
+    let (clients, listener) = mpsc::channel(2);
+    let server = Child::server("server", listener, move |name: &'static str, _| {
+        let served = served.clone();
+        async move {
+            sleep(SECOND).await;
+            served.note(name);
+        }
+    });
+    let app = Supervisor::one_for_all("app").children_max(3);
+    let tree = start(app.child(puppet("db", &Log::default())).child(server)).await;
+    settle().await;
+
+    // The server already waits for a client when the job takes the last slot.
+    tree.spawn_once("job", pending::<()>());
+    clients.try_send("a").unwrap();
+    clients.try_send("b").unwrap();
+    settle().await;
+    assert_eq!(clients.capacity(), 0);
+
+    // The group restart drops the job.
+    actor(&tree, "db").tell(Order::Fail).await.unwrap();
+    sleep(60 * SECOND).await;
+    assert_eq!(log.take(), "a b");
+}

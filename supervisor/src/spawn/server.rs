@@ -4,6 +4,7 @@
 use std::future::{Future, poll_fn};
 use std::io::{self, ErrorKind};
 use std::panic::Location;
+use std::pin::pin;
 use std::sync::{Arc, Mutex, Weak};
 use std::task::Poll;
 use std::time::Duration;
@@ -40,7 +41,8 @@ pub trait Listener: Send + 'static {
 
     /// Waits for the next connection. Returns `None` if there will be no more.
     ///
-    /// The future is dropped when the server stops, so it must be cancel safe.
+    /// The future is dropped when the server stops or its supervisor has become full, so it must be
+    /// cancel safe.
     ///
     /// # Errors
     ///
@@ -295,7 +297,7 @@ impl<L: Listener> Server<L> {
         }
     }
 
-    /// Starts an accepted connection. Another server may have taken its slot in the meantime. It
+    /// Starts an accepted connection. Another thread may have taken its slot in the meantime. It
     /// then waits for the next slot, or exceeds the limit at a shutdown, but it is never refused.
     async fn start_connection(
         &self,
@@ -361,7 +363,10 @@ async fn accept<L: Listener>(
         vacancy(cell, path).await;
 
         // Another copy of this child may share the listener, and must get it while this one is full.
-        let accepted = listener.lock().await.accept().await;
+        let accepting = async { listener.lock().await.accept().await };
+        let Some(accepted) = unless_full(cell, accepting).await else {
+            continue;
+        };
         let error = match accepted {
             Ok(connection) => return connection,
             Err(error) => error,
@@ -385,6 +390,19 @@ async fn accept<L: Listener>(
         }
         tokio::time::sleep(ACCEPT_PAUSE).await;
     }
+}
+
+/// Runs `accepting`, but drops it and returns `None` if the supervisor is full when it is woken.
+/// Another child may take the last slot during the wait for a client.
+async fn unless_full<T>(cell: &SupervisorCell, accepting: impl Future<Output = T>) -> Option<T> {
+    let mut accepting = pin!(accepting);
+    poll_fn(|cx| {
+        if cell.core.locked().is_full() {
+            return Poll::Ready(None);
+        }
+        accepting.as_mut().poll(cx).map(Some)
+    })
+    .await
 }
 
 /// Waits until the supervisor has a free slot.
