@@ -5,7 +5,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
-use treewarden_runtime::{ActorRef, Failure};
+use treewarden_runtime::{ActorRef, ExitReason, Failure};
+use treewarden_supervisor::machine::{
+    CallId, ChildKey, ChildSpec, Command, Event, Extras, Flags, Machine, Request, Restart, Strategy,
+};
 use treewarden_supervisor::{Backoff, Child, Recycle, Report, Supervisor, Tree};
 
 use crate::common::{Log, Order, actor, failing, next, puppet, system};
@@ -166,4 +169,66 @@ async fn change_rejects_a_user_before_its_dependency() {
     }
     let same = Supervisor::one_for_one("app").children([store(), user(&log)]);
     tree.change(same).await.unwrap();
+}
+
+type BareMachine = Machine<(), ExitReason>;
+
+/// Returns a machine whose children have all started, and their keys.
+fn running_machine(specs: impl Iterator<Item = ChildSpec>) -> (BareMachine, Vec<ChildKey>) {
+    let mut machine = Machine::new(Flags::new(Strategy::OneForOne), 0);
+    let keys = specs.map(|spec| machine.add(spec, ()).unwrap()).collect();
+    machine.handle(Event::Begin, Duration::ZERO);
+    while let Some(command) = machine.poll_command() {
+        if let Command::Start { child, generation } = command {
+            machine.handle(Event::Started { child, generation }, Duration::ZERO);
+        }
+    }
+    (machine, keys)
+}
+
+fn kill_first_incarnation(machine: &mut BareMachine, child: ChildKey) {
+    let exited = Event::Exited {
+        child,
+        generation: 1,
+        reason: ExitReason::Killed,
+    };
+    machine.handle(exited, Duration::ZERO);
+}
+
+#[test]
+fn exits_take_constant_time_while_a_user_waits_for_its_dependency() {
+    const WORKERS: u64 = 1000;
+
+    let store = ChildSpec {
+        backoff: Some(Arc::new(Backoff::constant(MINUTE))),
+        ..ChildSpec::worker("store")
+    };
+    let workers = (0..WORKERS).map(|number| ChildSpec {
+        restart: Restart::Temporary,
+        ..ChildSpec::worker(number.to_string())
+    });
+    let (mut machine, keys) = running_machine([store].into_iter().chain(workers));
+    kill_first_incarnation(&mut machine, keys[0]);
+
+    // The start of the user never ends, and the store is in its backoff.
+    let extras = Extras {
+        uses: vec!["store".into()],
+        ..Extras::default()
+    };
+    let spec = Box::new(ChildSpec {
+        extras: Some(Arc::new(extras)),
+        ..ChildSpec::worker("user")
+    });
+    let call = Event::Call {
+        call: CallId(1),
+        request: Request::StartChild { spec, handle: () },
+    };
+    machine.handle(call, Duration::ZERO);
+
+    let before = machine.children_visited();
+    for worker in &keys[1..] {
+        kill_first_incarnation(&mut machine, *worker);
+    }
+    let visits = machine.children_visited() - before;
+    assert!(visits < 10 * WORKERS, "{visits}");
 }

@@ -14,7 +14,7 @@
 //! Such a start has its own deadline. A stop of the child adds the deadline of that stop, and the
 //! earlier of the two kills the child.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::time::Duration;
 
 use super::command::TimerSubject;
@@ -50,10 +50,10 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Returns the dependencies of the awaited child whose exit or restart must not wait for it.
-    pub(super) fn dependencies_to_restart(&self) -> Vec<ChildKey> {
+    pub(super) fn dependencies_to_restart(&self) -> BTreeSet<ChildKey> {
         let has_restarts = self.flags.strategy != Strategy::Dynamic && self.exit_cause().is_none();
         let Some(user) = self.busy_with().filter(|_| has_restarts) else {
-            return Vec::new();
+            return BTreeSet::new();
         };
 
         let is_handled_alone = |key: &ChildKey| {

@@ -1,6 +1,6 @@
 //! The `Machine` type: its current activity, its inbox, and the dispatch of events.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::{BTreeSet, HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -54,6 +54,7 @@ pub struct Machine<H, R> {
     /// Whether a child has stopped permanently during the shutdown, and released its channels.
     pub(super) has_released_child: bool,
     inbox: VecDeque<Message<H>>,
+    inbox_search: InboxSearch,
     commands: VecDeque<Output<Removed, R>>,
     timers_set: u64,
     #[cfg(feature = "unstable-machines")]
@@ -195,6 +196,16 @@ enum Message<H> {
     Change,
 }
 
+/// The progress of a busy supervisor's search for the messages of dependencies. Without it, each
+/// event would inspect the whole inbox again.
+#[derive(Debug, Default)]
+struct InboxSearch {
+    dependencies: BTreeSet<ChildKey>,
+    /// The number of messages at the front of the inbox that concern none of `dependencies`. Reset
+    /// it whenever that part of the inbox changes.
+    skipped: usize,
+}
+
 /// A call from `Tree::spawn` that has waited in the inbox.
 pub(super) struct QueuedSpawn<H> {
     pub(super) call: CallId,
@@ -227,6 +238,7 @@ impl<H, R: Reason> Machine<H, R> {
             delayed_group: None,
             has_released_child: false,
             inbox: VecDeque::new(),
+            inbox_search: InboxSearch::default(),
             commands: VecDeque::new(),
             timers_set: 0,
             #[cfg(feature = "unstable-machines")]
@@ -417,7 +429,8 @@ impl<H, R: Reason> Machine<H, R> {
         matches!(self.activity, Activity::Ended)
     }
 
-    /// Returns the number of child accesses so far, as a measure of the machine's cost.
+    /// Returns the number of accesses to children and to their queued messages so far, as a measure
+    /// of the machine's cost.
     #[cfg(feature = "unstable-machines")]
     #[must_use]
     pub fn children_visited(&self) -> u64 {
@@ -577,6 +590,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// child that it waits for; see `out_of_turn`.
     fn next_message(&mut self) -> Option<Message<H>> {
         if self.is_idle() || self.inbox.is_empty() {
+            self.inbox_search.skipped = 0;
             return self.inbox.pop_front();
         }
 
@@ -584,14 +598,31 @@ impl<H, R: Reason> Machine<H, R> {
         if dependencies.is_empty() {
             return None;
         }
-        let position = self.inbox.iter().position(|message| match message {
-            Message::Exit { child, .. }
-            | Message::TryAgain { child, .. }
-            | Message::BackoffOver { child, .. }
-            | Message::Looked { child, .. } => dependencies.contains(child),
-            _ => false,
-        });
-        self.inbox.remove(position?)
+        if dependencies != self.inbox_search.dependencies {
+            self.inbox_search = InboxSearch {
+                dependencies,
+                skipped: 0,
+            };
+        }
+
+        let search = &mut self.inbox_search;
+        loop {
+            #[cfg(feature = "unstable-machines")]
+            {
+                self.children_visited += 1;
+            }
+            match self.inbox.get(search.skipped)? {
+                Message::Exit { child, .. }
+                | Message::TryAgain { child, .. }
+                | Message::BackoffOver { child, .. }
+                | Message::Looked { child, .. }
+                    if search.dependencies.contains(child) =>
+                {
+                    return self.inbox.remove(search.skipped);
+                }
+                _ => search.skipped += 1,
+            }
+        }
     }
 
     /// Handles the queued messages in order, until one of them makes the supervisor busy.
@@ -762,6 +793,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Removes the spawns from the inbox, and returns them in arrival order.
     pub(super) fn take_queued_spawns(&mut self) -> Vec<QueuedSpawn<H>> {
         let mut spawns = Vec::new();
+        self.inbox_search.skipped = 0;
         for message in std::mem::take(&mut self.inbox) {
             match message {
                 Message::Call {
@@ -781,6 +813,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Empties the inbox before the supervisor exits. Calls get an error, and other messages are
     /// dropped.
     pub(super) fn refuse_waiting_calls(&mut self) {
+        self.inbox_search.skipped = 0;
         for message in std::mem::take(&mut self.inbox) {
             if let Message::Call { call, .. } = message {
                 self.reply(call, Err(AdminError::ShuttingDown));
