@@ -47,6 +47,27 @@ async fn each_event_is_logged_with_its_path_and_level() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn failed_start_and_escalation_are_shown_with_their_location() {
+    let log = LogCapture::start(Level::WARN);
+    let child = Child::task("a", |cx| async move {
+        if cx.incarnation() == 1 {
+            cx.ready();
+            settle().await;
+        }
+        Err::<(), _>(Failure::msg("boom"))
+    });
+    let app = Supervisor::one_for_one("app").child(child);
+    app.start(&system()).await.expect("it starts").wait().await;
+
+    let lines = messages(&log);
+    for what in ["failed to start", "gives up; last"] {
+        let expected = format!("{what}: failed: boom (at ");
+        let is_shown = |line: &String| line.contains(&expected) && line.contains("tests/log.rs:");
+        assert!(lines.iter().any(is_shown), "{what}: {lines:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn failure_during_a_stop_is_shown_with_its_location() {
     let log = LogCapture::start(Level::WARN);
     let child = Child::task("a", |cx| async move {

@@ -37,7 +37,9 @@ impl fmt::Display for TreeEvent {
         match &self.report {
             Report::Started { generation, .. } => write!(f, "started, incarnation {generation}"),
             Report::Ignored { .. } => f.write_str("declined to start"),
-            Report::StartFailed { reason, .. } => write!(f, "failed to start: {reason}"),
+            Report::StartFailed { reason, .. } => {
+                write!(f, "failed to start: {}", WithLocation(reason))
+            }
             Report::Exited { reason, .. } => {
                 f.write_str("exited: ")?;
                 write_reason(f, reason, label)
@@ -87,6 +89,15 @@ impl fmt::Display for TreeEvent {
     }
 }
 
+/// An exit reason that is displayed with its source location, if known.
+struct WithLocation<'a>(&'a ExitReason);
+
+impl fmt::Display for WithLocation<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_reason(f, self.0, None)
+    }
+}
+
 /// Formats an exit reason, with its source location and the message that caused it, if known.
 fn write_reason(
     f: &mut fmt::Formatter<'_>,
@@ -113,6 +124,7 @@ pub(crate) fn escalation(limit: &dyn fmt::Display, reason: &ExitReason) -> Strin
     } else {
         ""
     };
+    let reason = WithLocation(reason);
     format!("was restarted too often: {limit}; its supervisor gives up; last: {reason}{hint}")
 }
 
