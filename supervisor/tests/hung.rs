@@ -147,6 +147,28 @@ async fn restarted_subtree_waits_for_the_child_that_it_has_abandoned() {
     }
 }
 
+#[tokio::test]
+async fn new_child_can_replace_an_abandoned_one_under_its_path() {
+    const MOMENT: Duration = Duration::from_millis(10);
+
+    let (_release, released) = channel();
+    let stuck = Stuck {
+        log: Log::default(),
+        release: Arc::new(Mutex::new(released)),
+    };
+    let sub = Supervisor::one_for_one("sub")
+        .report_hung_after(MOMENT)
+        .abandon_hung_on_shutdown()
+        .child(stuck.blocking().shutdown(Shutdown::Timeout(MOMENT)));
+    let app = Supervisor::one_for_one("app").child(sub.clone());
+    let tree = app.start(&system()).await.unwrap();
+
+    tree.terminate_child("sub").await.unwrap();
+    tree.delete_child("sub").await.unwrap();
+    let added = timeout(60 * SECOND, tree.start_child(sub)).await;
+    added.expect("it does not wait").expect("it starts");
+}
+
 /// Abandons the first incarnation of a child, and lets the second one wait for its turn.
 async fn start_behind_an_abandoned_incarnation(child: Child) -> Tree {
     const MOMENT: Duration = Duration::from_millis(10);

@@ -190,7 +190,13 @@ impl Supervisor {
     }
 
     /// Makes a shutdown abandon [hung](Self::report_hung_after) children. By default, it waits for
-    /// them. A restart always waits, so that two incarnations never run at once.
+    /// them. A restart always waits, so that two incarnations of one child never run at once.
+    ///
+    /// A child that is added under the path of a removed one is a new child, and does not wait for
+    /// the abandoned one. That applies to a child of [`start_child`](crate::Tree::start_child) that
+    /// is added again after its supervisor's restart. It also applies to the children of a deleted
+    /// or temporary subtree that is added again, or that an ancestor's restart restores. If such
+    /// children must not overlap, do not use this setting on their supervisor.
     ///
     /// An abandoned [blocking child](Child::blocking) or `pipe_blocking` call does not keep the
     /// program from exiting. A child that blocks one of tokio's own threads does, because dropping
