@@ -277,7 +277,7 @@ async fn loops_of_calls_that_never_wait_yield_to_other_tasks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn ask_past_its_deadline_expires_and_displaces_nothing() {
+async fn ask_past_its_deadline_times_out_and_displaces_nothing() {
     let mailboxes = [
         Mailbox::bounded(2).overflow(Overflow::DropOldest),
         Mailbox::bounded(2).fair_by(|msg: &Msg| matches!(msg, Msg::Add(_))),
@@ -295,7 +295,7 @@ async fn ask_past_its_deadline_expires_and_displaces_nothing() {
         let own = actor.ask(Msg::Total).deadline(past).await;
         let late = MessageContext::new().with_deadline(past);
         let inherited = late.scope(actor.ask(Msg::Total)).await;
-        assert_eq!([own, inherited], [Err(AskError::Expired); 2]);
+        assert_eq!([own, inherited], [Err(AskError::Timeout); 2]);
 
         tokio::time::sleep(SECOND).await;
         assert_eq!(actor.ask(Msg::Total).await, Ok(2));

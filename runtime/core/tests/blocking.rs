@@ -194,18 +194,15 @@ fn blocking_ask_gives_up_at_an_earlier_deadline() {
 
 #[test]
 fn blocking_ask_without_time_does_not_eject_its_worker() {
-    let cases = [
-        (Duration::ZERO, AskError::Expired, false),
-        (TIME_TO_SEND, AskError::Timeout, true),
-    ];
-    for (timeout, error, is_ejected) in cases {
+    let cases = [(Duration::ZERO, false), (TIME_TO_SEND, true)];
+    for (timeout, is_ejected) in cases {
         let (_runtime, actor) = idle_runtime();
         let ejection = Ejection::after(1).share_max(1.0);
         let router = Router::builder(Routing::RoundRobin).eject(ejection).build();
         router.add(actor);
 
         let asked = router.blocking_ask(Msg::Total, timeout);
-        assert_eq!(asked, Err(BlockingAskError::Failed(error)));
+        assert_eq!(asked, Err(BlockingAskError::Failed(AskError::Timeout)));
         assert_eq!(router.workers()[0].is_ejected, is_ejected, "{timeout:?}");
     }
 }

@@ -152,8 +152,8 @@ where
     }
 
     /// Gives up at `deadline`. If the request is still in the mailbox then, it is dropped there
-    /// too. If the deadline has passed at the first poll, the request is not queued, and the ask
-    /// fails with [`AskError::Expired`].
+    /// too. If the deadline has passed at the first poll, the ask times out without queueing its
+    /// request.
     pub fn deadline(mut self, deadline: Instant) -> Self {
         self.more.get_or_insert_default().deadline = Some(deadline);
         self
@@ -264,7 +264,7 @@ where
         if is_expired {
             // The request would never be handled, but it could displace a message that would be.
             cell.discard(envelope, DeadLetterReason::Expired);
-            return Err(AskError::Expired);
+            return Err(AskError::Timeout);
         }
         if let Err(rejected) = cell.push(envelope) {
             wait_for_room(cell, rejected, &mut self.more, cx)?;

@@ -89,8 +89,8 @@ pub enum AskError {
     /// this class in time, or a cycle of waiting actors has
     /// [used up its overdraft](TellError::Full).
     Refused,
-    /// The deadline passed before the request was sent, or while it waited in the mailbox or for
-    /// mailbox capacity. It was dropped and not handled.
+    /// The deadline passed while the request waited in the mailbox, or for mailbox capacity. It was
+    /// dropped and not handled.
     Expired,
     /// The deadline passed before an answer came, or the actor has exited and restarts only after
     /// the asker has stopped. The request may have been handled, or may still be.
