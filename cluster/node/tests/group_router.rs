@@ -670,3 +670,23 @@ async fn only_a_message_that_the_router_returns_counts_as_refused() {
     assert!(router.tell(Note(0).into()).await.is_err());
     assert_eq!(refused(), 1);
 }
+
+#[tokio::test]
+async fn heavy_tell_goes_to_a_local_member_that_can_hold_it() {
+    let (node, _worker) = start("a", "", &[]).await;
+    let [_small, large] = [100, 10_000].map(|bytes_max| {
+        let mailbox = Mailbox::bounded(10).weigh(bytes_max, |_: &Work| 500);
+        let options = SpawnOptions::new().mailbox(mailbox);
+        let member = node.system().spawn_with(options, Worker::new("weighed"));
+        let member = member.unwrap();
+        node.groups().join("weighed", &member).unwrap();
+        member
+    });
+    large.ask(Work::Who).await.unwrap();
+
+    let router = node.groups().router::<Work>("weighed", Routing::RoundRobin);
+    for number in 0..4 {
+        router.tell(Note(number).into()).await.unwrap();
+    }
+    assert_eq!(large.ask(Work::Notes).await, Ok(vec![0, 1, 2, 3]));
+}

@@ -157,6 +157,14 @@ impl<M: RemoteMessage> Target for Member<M> {
         })
     }
 
+    /// Each local mailbox has its own weight limit.
+    fn reclaim(error: ClusterTellError<M>) -> Result<M, ClusterTellError<M>> {
+        match error {
+            ClusterTellError::Local(TellError::TooHeavy(message)) => Ok(message),
+            error => Err(error),
+        }
+    }
+
     fn try_tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         self.reference.try_tell(message).map_err(refusal)
     }
