@@ -60,6 +60,9 @@ pub struct LinkConfig {
     /// A link is closed if nothing is received for this long. It must be above the `ping_interval`
     /// of every node. The default is 10 seconds.
     ///
+    /// The time that a node takes to decode its backlog is not silence. However, it decodes up to
+    /// about 640 messages without yielding. If those take this long, the link is closed as after a pause.
+    ///
     /// While a node reads nothing because its replies exceed `queue_bytes_max`, this timeout does not
     /// run. The node then closes the link if the socket accepts nothing for 32 times the
     /// `frame_timeout`, in which the slowest link drains a send buffer of 4 MiB. It closes the link

@@ -19,7 +19,7 @@
 //! * An ask does not start long after its deadline. A frame has the remaining time, and a link
 //!   discards its frames after a pause or a partition of more than [`LinkConfig::silence_max`]. An ask
 //!   is thus at most 10 seconds late by default, or 27 if it has waited for a new link. This assumes
-//!   that the link is not congested, and that the monotonic clocks count each pause.
+//!   that neither the link nor its decoding is congested, and that the monotonic clocks count each pause.
 //! * Frames, queues, backlogs, channels, asks, handshakes and [nesting](DEPTH_MAX) are bounded.
 //! * A message that is not delivered is returned to its sender, fails its ask, or is counted in a
 //!   [`LinkCount`].

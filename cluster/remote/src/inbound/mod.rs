@@ -162,8 +162,8 @@ struct InboundLink<'a> {
 /// The reader yields after a single read of at least this many bytes.
 const TURN_BYTES: usize = 16 * 1024;
 
-/// The reader also yields after handling this many buffered messages or frames.
-const TURN_MESSAGES: usize = 512;
+/// The reader at each end of a link yields after handling this many buffered messages or frames.
+pub(crate) const TURN_MESSAGES: usize = 512;
 
 impl InboundLink<'_> {
     /// Moves the application's backlogs into their mailboxes, beyond the capacity.
@@ -227,6 +227,10 @@ impl InboundLink<'_> {
                 Ok::<_, LinkError>(true)
             })?;
             if may_have_more {
+                // The socket is not read while frames are buffered, so a batch counts as a read.
+                // It counts from its start, so that a pause during the batch is still noticed.
+                timeouts.record_read(now, true, false);
+                self.answering.pipe.signals().note_received();
                 yield_now().await;
                 continue;
             }

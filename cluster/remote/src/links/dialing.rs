@@ -2,7 +2,10 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use tokio::time::{Instant, sleep, timeout};
+use tokio::{
+    task::yield_now,
+    time::{Instant, sleep, timeout},
+};
 
 use super::{
     Shared,
@@ -23,6 +26,7 @@ use crate::{
     counters::{LinkCount, LinkCounters, Refused},
     error::LinkError,
     frame::{Decoder, FRAME_BYTES_MAX},
+    inbound::TURN_MESSAGES,
     outbound::{peer::Peer, ticket::Unsent},
     transport::Reader,
 };
@@ -181,11 +185,19 @@ async fn receive(
     let mut alarm = Alarm::default();
     loop {
         // The frames are handled before the read, because some may have arrived with the handshake.
-        let mut has_whole_frame = false;
+        let mut handled = 0;
         while let Some(frame) = decoder.next(FRAME_BYTES_MAX)? {
-            has_whole_frame = true;
             peer.handle(frame)?;
+            handled += 1;
+
+            // Replies can take long to decode. The writer must still send its pings, and must not
+            // take that time for the peer's silence.
+            if handled % TURN_MESSAGES == 0 {
+                peer.signals().note_received();
+                yield_now().await;
+            }
         }
+        let has_whole_frame = handled > 0;
         if has_whole_frame || decoder.has_part() {
             peer.signals().note_received();
         }

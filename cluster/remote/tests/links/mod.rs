@@ -6,6 +6,7 @@ mod backpressure;
 mod context;
 mod credentials;
 mod deadlines;
+mod decoding;
 mod delivery;
 mod handshake;
 mod hostile;
