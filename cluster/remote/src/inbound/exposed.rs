@@ -84,6 +84,8 @@ impl Named {
 pub(crate) trait Exposed: Send + Sync {
     fn id(&self) -> ActorId;
     fn is_gone(&self) -> bool;
+    /// Returns whether the calling code runs inside the actor.
+    fn is_current(&self) -> bool;
     /// Returns the name and version of the message type.
     fn message(&self) -> (&'static str, u32);
     /// Opens a channel through which another node sends to the actor.
@@ -138,6 +140,10 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
 
     fn is_gone(&self) -> bool {
         self.0.is_gone()
+    }
+
+    fn is_current(&self) -> bool {
+        self.0.is_current()
     }
 
     fn message(&self) -> (&'static str, u32) {

@@ -10,6 +10,7 @@ use crate::{
     error::ExposeError,
     inbound::{endpoint::Resolver, exposed::Removal},
     message::RemoteMessage,
+    outbound::peer::TargetKey,
 };
 
 impl Links {
@@ -95,6 +96,12 @@ impl Shared {
     /// Returns the local actor that is exposed as `name`, if it takes messages of type `M`.
     pub fn exposed<M: 'static>(&self, name: &str) -> Option<ActorRef<M>> {
         self.exposures.find(name)?.actor().downcast_ref().cloned()
+    }
+
+    /// Returns whether the calling code runs inside the local actor that `key` names.
+    pub(crate) fn is_current(&self, key: &TargetKey) -> bool {
+        let found = self.exposures.find_for(&key.name, key.message, key.version);
+        !key.is_endpoint && found.is_ok_and(|actor| actor.is_current())
     }
 
     /// See [`Links::expose`].

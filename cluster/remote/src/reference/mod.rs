@@ -635,6 +635,11 @@ where
     /// Runs the ask, which unlike an awaited one can fail with [`RemoteAskError::NotConnected`].
     #[doc(hidden)]
     pub async fn run(mut self) -> Result<T, RemoteAskError> {
+        // An actor cannot handle the request while its handler waits for the reply.
+        if self.target.is_current() {
+            return fail_at_once(AskError::SelfAsk.into()).await;
+        }
+
         // Like a local ask, inherit the context of the current message unless one was given.
         self.context = self.context.or_else(MessageContext::inherited);
         let of_context = self.context.as_ref().and_then(MessageContext::deadline);

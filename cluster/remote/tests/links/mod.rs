@@ -17,6 +17,7 @@ mod loss;
 mod memory;
 mod monitoring;
 mod nesting;
+mod own_node;
 mod panics;
 mod relay;
 mod replies;

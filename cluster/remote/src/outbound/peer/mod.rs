@@ -79,6 +79,8 @@ pub(crate) struct Peer {
     pub(crate) lane: Lane,
     /// The site of this node.
     pub(crate) site: Site,
+    /// Whether the peer is a boot of this node.
+    has_own_name: bool,
     payload_bytes_max: AtomicUsize,
     config: LinkConfig,
     counters: Arc<LinkCounters>,
@@ -98,7 +100,9 @@ impl Peer {
         counters: &Arc<LinkCounters>,
         links: Weak<Shared>,
     ) -> Arc<Self> {
+        let own_id = links.upgrade().map(|links| links.id());
         Arc::new(Self {
+            has_own_name: own_id.is_some_and(|own| own.name == id.name),
             id,
             lane,
             site: links.upgrade().map_or(Site::NONE, |links| links.site()),

@@ -9,6 +9,7 @@ use super::{Peer, state::ChannelId};
 use crate::{
     codec::CodecError,
     lane::Lane,
+    links::Shared,
     message::{self, Note, Outgoing, RemoteMessage},
     outbound::ticket::{Ticket, Unsent, Waiting},
     outbound::trial::tried,
@@ -44,6 +45,14 @@ pub(crate) struct Target {
 }
 
 impl Target {
+    /// Returns whether the target is on this node, and the calling code runs inside it.
+    pub(crate) fn is_current(&self) -> bool {
+        // The flag spares the asks of other nodes the locks below.
+        let peer = &self.peer;
+        let is_current = |links: Arc<Shared>| links.id() == peer.id && links.is_current(&self.key);
+        peer.has_own_name && peer.links().is_some_and(is_current)
+    }
+
     /// Encodes a message for this target. See [`message::encode`].
     pub(crate) fn encode<M: RemoteMessage>(
         &self,
