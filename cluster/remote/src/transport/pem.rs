@@ -2,7 +2,8 @@
 //! that other tools write around them.
 //!
 //! This module finds the blocks, and `rustls_pki_types` decodes their content. A damaged block is
-//! an error with a line number, so that no part of a file is silently skipped.
+//! an error with a line number, and an unsupported block of certificates is logged, so that no
+//! certificate is silently skipped.
 
 use rustls_pki_types::{
     CertificateDer, PrivateKeyDer,
@@ -18,7 +19,8 @@ const LABEL_BYTES_MAX: usize = 60;
 /// The length of a full line of base64 in a block.
 const LINE_BYTES: usize = 64;
 
-/// Returns all certificates in order.
+/// Returns all certificates in order, and logs a warning for each block that has certificates in an
+/// unsupported format.
 ///
 /// # Errors
 ///
@@ -26,7 +28,19 @@ const LINE_BYTES: usize = 64;
 pub fn certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'static>>, PemProblem> {
     let (blocks, end) = blocks(pem);
     end?;
-    some(&blocks)
+    let found = some(&blocks)?;
+
+    // Such a block is no error, because the other certificates may suffice. It is not loaded
+    // either, because the trust settings of a `TRUSTED CERTIFICATE` can forbid its use.
+    for Block { line, label, .. } in blocks.iter().filter(|block| block.has_unread_certificate()) {
+        tracing::warn!(
+            line,
+            label,
+            "skipped a PEM block of certificates in an unsupported format; `openssl x509` converts \
+             a TRUSTED CERTIFICATE, and `openssl pkcs7 -print_certs` a PKCS7 block"
+        );
+    }
+    Ok(found)
 }
 
 /// Returns all private keys in order. Damage after a valid key is ignored.
@@ -69,6 +83,13 @@ struct Block {
     is_encrypted: bool,
     /// `None` if the block is encrypted, or of a type that TLS does not use.
     decoded: Option<(SectionKind, Vec<u8>)>,
+}
+
+impl Block {
+    fn has_unread_certificate(&self) -> bool {
+        let label = self.label.trim();
+        self.decoded.is_none() && (label.ends_with("CERTIFICATE") || label == "PKCS7")
+    }
 }
 
 /// All blocks in their order, up to the first that is damaged.

@@ -5,7 +5,9 @@ use rcgen::{
     BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose as Usage, IsCa, Issuer, KeyPair,
     SanType, date_time_ymd,
 };
+use tracing::Level;
 use treewarden_remote::transport::{Credentials, CredentialsError};
+use treewarden_testkit::LogCapture;
 
 /// A certificate authority (CA).
 struct Authority {
@@ -321,4 +323,28 @@ fn damaged_block_without_line_breaks_is_reported() {
 
     let prose = "Copy from -----BEGIN CERTIFICATE----- to -----END CERTIFICATE-----\n";
     load(&[prose, &authority.pem].concat()).unwrap();
+}
+
+#[test]
+fn skipped_block_of_certificates_is_logged_with_its_line() {
+    let log = LogCapture::start(Level::WARN);
+    let authority = Authority::new();
+    let node = authority.issue(|_| {});
+    let line = authority.pem.lines().count() + 1;
+
+    for (label, is_logged) in [
+        ("TRUSTED CERTIFICATE", true),
+        ("PKCS7", true),
+        ("CERTIFICATE", false),
+        ("CERTIFICATE REQUEST", false),
+        ("EC PARAMETERS", false),
+    ] {
+        let second = Authority::new().pem.replace("CERTIFICATE", label);
+        let both = format!("{}{second}", authority.pem);
+        check(&both, &node.certificate, &node.key).unwrap();
+
+        let log = format!("{:?}", log.take());
+        let names_block = log.contains(label) && log.contains(&format!("line={line}"));
+        assert_eq!(names_block, is_logged, "{label}: {log}");
+    }
 }
