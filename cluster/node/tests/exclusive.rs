@@ -1,7 +1,8 @@
 //! Tests of exclusive singletons on real loopback sockets, with a lease server that can fail.
 
-use std::sync::Arc;
+use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::{Notify, watch};
@@ -230,6 +231,64 @@ async fn member_stands_in_although_the_margin_is_zero() {
     until("all to join", || b.members().len() == 2).await;
 
     begins(&mut b.singleton("work", without_margin(server))).await;
+}
+
+/// A connection to the lease server that loses the first response to each owner.
+#[derive(Debug)]
+struct Cold {
+    server: Arc<Server>,
+    owners: Mutex<HashSet<String>>,
+    /// The result of such a request. With `None`, the request hangs.
+    error: Option<LeaseError>,
+}
+
+impl Lease for Cold {
+    fn acquire<'l>(
+        &'l self,
+        name: &'l str,
+        owner: &'l str,
+        ttl: Duration,
+    ) -> LeaseFuture<'l, Token> {
+        Box::pin(async move {
+            let is_first = self.owners.lock().unwrap().insert(owner.to_owned());
+            let response = self.server.acquire(name, owner, ttl).await;
+            match &self.error {
+                _ if !is_first => response,
+                Some(error) => Err(error.clone()),
+                None => std::future::pending().await,
+            }
+        })
+    }
+
+    fn release<'l>(&'l self, name: &'l str, owner: &'l str, token: Token) -> LeaseFuture<'l, ()> {
+        self.server.release(name, owner, token)
+    }
+}
+
+#[tokio::test]
+async fn member_stands_in_although_its_first_response_is_lost() {
+    let config = |lease: Arc<dyn Lease>| {
+        let config = SingletonConfig::new(Duration::ZERO);
+        config.exclusive(lease).ttl(TTL / 4)
+    };
+    let unknown = LeaseError::Unknown {
+        why: "the connection was reset".into(),
+    };
+
+    for error in [None, Some(unknown)] {
+        let server = Server::new();
+        let cold = Arc::new(Cold {
+            server: server.clone(),
+            owners: Mutex::default(),
+            error,
+        });
+
+        // The oldest member requests no lease before its election is polled.
+        let a = start("a", &[]).await;
+        let _oldest = a.singleton("work", config(server));
+        let b = start("b", &[&a]).await;
+        begins(&mut b.singleton("work", config(cold))).await;
+    }
 }
 
 /// A connection to the lease server on which requests wait until the test opens it.

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
-use treewarden_base::lease::Token;
+use treewarden_base::lease::{Lease, LeaseError, Token};
 use treewarden_base::task;
 use treewarden_leases::hold::{Held, hold};
 
@@ -132,9 +132,23 @@ impl Claim {
                 sleep(contact / LOOKS).await;
             }
 
-            // There is only one attempt, because an older member normally has the lease.
-            let acquired = timeout(ttl / 2, lease.acquire(&name, &owner, ttl)).await;
-            acquired.ok()?.ok()?;
+            // A refusal is not retried, because an older member normally has the lease. A request
+            // without a response may have had to connect first, and may have acquired the lease.
+            let mut acquired = request(&*lease, &name, &owner, ttl).await;
+            if let Err(LeaseError::Unknown { .. }) = acquired {
+                acquired = request(&*lease, &name, &owner, ttl).await;
+            }
+            if let Err(error) = acquired {
+                if error != LeaseError::Held {
+                    tracing::info!(
+                        lease = name,
+                        %error,
+                        "a lease request failed, so this node cannot stand in for the oldest member now"
+                    );
+                }
+                return None;
+            }
+
             tracing::info!(
                 lease = name,
                 "the oldest member is not running this singleton, so this node stands in"
@@ -283,4 +297,19 @@ impl Claim {
             active_work.set(number, false);
         });
     }
+}
+
+/// Sends one request for a lease, and waits for half of its TTL.
+async fn request(
+    lease: &dyn Lease,
+    name: &str,
+    owner: &str,
+    ttl: Duration,
+) -> Result<Token, LeaseError> {
+    let limit = ttl / 2;
+    let response = timeout(limit, lease.acquire(name, owner, ttl)).await;
+    response.unwrap_or_else(|_| {
+        let why = format!("no response within {limit:?}");
+        Err(LeaseError::Unknown { why })
+    })
 }
