@@ -156,9 +156,12 @@ impl<M: RemoteMessage> Singleton<M> {
             let name = own_name.clone();
             let starts = for_actor.clone();
             let child = Child::actor("actor", move |init: Init<M>| {
-                let myself = init.myself();
-                own_actor.get_or_init(|| myself.downgrade());
-                groups.expect_singleton(&name, &myself);
+                // A later incarnation can start in a handover, when the name must stay withdrawn.
+                own_actor.get_or_init(|| {
+                    let myself = init.myself();
+                    groups.expect_singleton(&name, &myself);
+                    myself.downgrade()
+                });
                 starts.notify_one();
                 factory(term)
             });

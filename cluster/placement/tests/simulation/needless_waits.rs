@@ -1,15 +1,18 @@
 //! Calls by name that no change of the directory could help. They end at once.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::{Actor, AskError, Context, Failure, MessageContext, Reply};
+use treewarden_runtime::{Actor, AskError, Context, ExitReason, Failure, MessageContext, Reply};
+use treewarden_supervisor::Recycle;
 
-use super::cluster::{Cluster, Kind, SECOND, past_deadline};
+use super::cluster::{Cluster, Kind, SECOND, Stop, past_deadline};
 
 const NAME: &str = "desk";
 
@@ -104,4 +107,62 @@ fn refusal_is_returned_at_once_to_a_handler_past_its_deadline() {
         assert_eq!(refused, Err(RemoteAskError::Ask(AskError::Dead)));
         assert!(began.elapsed() < SECOND / 2, "{:?}", began.elapsed());
     });
+}
+
+/// Tells each message to its own name again, and takes a second to stop.
+struct Repeater {
+    by_name: ActorHandle<Msg>,
+    seen: Arc<Seen>,
+}
+
+#[derive(Default)]
+struct Seen {
+    has_begun_to_stop: AtomicBool,
+    was_tell_returned: AtomicBool,
+}
+
+impl Actor for Repeater {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        sleep(SECOND / 20).await;
+        if self.by_name.tell(message).await.is_err() {
+            self.seen.was_tell_returned.store(true, Ordering::SeqCst);
+        }
+        Ok(())
+    }
+
+    async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
+        self.seen.has_begun_to_stop.store(true, Ordering::SeqCst);
+        sleep(SECOND).await;
+    }
+}
+
+#[test]
+fn own_tell_is_returned_after_a_recycle_in_a_handover() {
+    let mut cluster = Cluster::new(0, 1, Duration::ZERO);
+    cluster.start(0, Kind::Plain);
+    let seen = Arc::<Seen>::default();
+    let for_actor = seen.clone();
+    cluster.on(0, async move |program| {
+        let by_name = program.node.groups().named(NAME);
+        let singleton = Singleton::new(NAME, &program.node, move |_| {
+            std::future::ready(Ok(Repeater {
+                by_name: by_name.clone(),
+                seen: for_actor.clone(),
+            }))
+        });
+        let singleton =
+            singleton.configure_actor(|child| child.recycle(Recycle::new().messages(5)));
+        let repeater = singleton.handle();
+        program.tree.start_child(singleton).await.unwrap();
+        assert!(repeater.tell(Msg::Note(String::new())).await.is_ok());
+    });
+
+    cluster.run_until("the actor is recycled", |_| {
+        seen.has_begun_to_stop.load(Ordering::SeqCst)
+    });
+    cluster.stop(0, Stop::TreeFirst);
+    assert!(seen.was_tell_returned.load(Ordering::SeqCst));
 }
