@@ -312,7 +312,9 @@ pub enum PemProblem {
         label: String,
     },
     /// An `END` line has no `BEGIN` line.
-    #[error("line {line} ends a block whose -----BEGIN line is missing; copy the file again")]
+    #[error(
+        "line {line} ends a block whose -----BEGIN line is missing, or follows other text such as a quotation mark; copy the file again"
+    )]
     Unopened {
         /// The number of the `END` line, starting at 1.
         line: usize,

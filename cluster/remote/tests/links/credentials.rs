@@ -167,6 +167,9 @@ fn invalid_credentials_report_the_cause_and_remedy() {
     let foreign = theirs.issue(|_| {});
     let nameless = ours.issue(|params| params.subject_alt_names.clear());
     let damaged = "-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n";
+    let quoted_key = format!("\"{}\"", node.key);
+    let mut key_lines: Vec<_> = node.key.lines().collect();
+    key_lines.remove(2);
     for (outcome, expected) in [
         (
             ours.credentials(&expired),
@@ -194,6 +197,14 @@ fn invalid_credentials_report_the_cause_and_remedy() {
         (
             check(damaged, &node.certificate, &node.key),
             &["the CA certificate cannot be used"],
+        ),
+        (
+            check(&ours.pem, &node.certificate, &quoted_key),
+            &["quotation mark"],
+        ),
+        (
+            check(&ours.pem, &node.certificate, &key_lines.join("\n")),
+            &["copied completely"],
         ),
     ] {
         let said = complaint(outcome);

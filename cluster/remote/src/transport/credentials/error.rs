@@ -189,7 +189,7 @@ fn explain_tls(error: &rustls::Error) -> String {
                 .into()
         }
         rustls::Error::General(error) => format!(
-            "the private key cannot be used ({error}); it must be ECDSA with P-256 or P-384, Ed25519, or RSA with 2048 to 4096 bits; an ECDSA key must include its uncompressed public key, as `openssl ec -conv_form uncompressed -in FILE -out NEW` writes it"
+            "the private key cannot be used ({error}); check that it was copied completely; it must be ECDSA with P-256 or P-384, Ed25519, or RSA with 2048 to 4096 bits; an ECDSA key must include its uncompressed public key, as `openssl ec -conv_form uncompressed -in FILE -out NEW` writes it"
         ),
         error => format!("the certificate or the key cannot be used: {error}"),
     }
