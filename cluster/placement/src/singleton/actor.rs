@@ -30,7 +30,10 @@ use treewarden_supervisor::{
 use super::{Deposed, Owner, presence::Presence, tree_child};
 use crate::tasks::{TaskWait, has_tasks};
 
-/// How long a handover waits for the accepted calls.
+/// How long a busy actor keeps its name at the start of a handover.
+const IDLE_WAIT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long a handover waits for the accepted calls after it has withdrawn the name.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How often a handover checks whether the mailbox is empty.
@@ -62,7 +65,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// Calls wait for the next holder, within their timeout and the handle's
 /// [limits](treewarden_cluster::groups::WaitLimits).
 ///
-/// - When the holder stops gracefully, it withdraws the name. It then has up to 5 seconds to handle
+/// - When the holder stops gracefully, it keeps the name and accepts calls until it is idle, for at
+///   most 2 seconds. It then withdraws the name, and has up to 5 seconds to handle
 ///   the calls that any node has accepted for it, and to send its deferred replies. Asks that it has
 ///   not begun go to the next holder, and tells that are left over become dead letters.
 ///   An actor that exits or waits for its restart is not restarted, which ends that time early.
@@ -72,11 +76,12 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   for up to 2 of those seconds. Its stop waits for the other tasks, but drops their results. To
 ///   handle those too, [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also
 ///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
-/// - Other actors' calls wait for the next holder. If the old holder waits for such a caller, the
-///   handover exceeds its time, so give that call a short timeout.
+/// - Once the name is withdrawn, other actors' calls wait for the next holder. If the old holder
+///   still has work and waits for such a caller, the handover exceeds its time, so give that call a
+///   short timeout.
 /// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
 ///   They can therefore tell each other while they finish their calls. Singletons of two nodes that
-///   stop at the same time cannot.
+///   stop at the same time can do so only until both have withdrawn their names.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
 ///   own node, because such a tell goes directly into the mailbox. Its caller then gets `NoReply`.
 ///   To pass on a request whose reply the singleton defers, ask the singleton and relay the answer.
@@ -311,6 +316,9 @@ impl NameHolder {
             () = cx.cancelled() => None,
             failure = permanently_failed_restart(&actor, monitor) => Some(failure),
         };
+        if failure.is_none() {
+            self.wait_until_idle(&actor).await;
+        }
         self.node.groups().unregister_singleton(&self.name, &actor);
 
         match failure {
@@ -324,11 +332,33 @@ impl NameHolder {
         Ok(())
     }
 
+    /// Lets the actor work off its backlog while it still has its name, for at most
+    /// [`IDLE_WAIT_TIMEOUT`].
+    ///
+    /// Without the name, callers wait for the next holder, which waits for this actor. A handler that
+    /// awaited one of those callers could therefore never finish.
+    async fn wait_until_idle<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
+        let idle = async {
+            while has_work(actor) && self.can_finish(actor) {
+                sleep(DRAIN_CHECK_INTERVAL).await;
+            }
+        };
+
+        // An actor that is never idle becomes so once its callers wait for the next holder.
+        let _ = timeout(IDLE_WAIT_TIMEOUT, idle).await;
+    }
+
+    /// Returns whether a handover should wait for the actor. Nothing empties the mailbox of an actor
+    /// that has exited, and a deposed holder that worked off its mailbox would overlap with its successor.
+    fn can_finish<M>(&self, actor: &ActorRef<M>) -> bool {
+        is_running_or_recycled(actor) && !self.deposed.is_set()
+    }
+
     /// Waits until the actor has handled its accepted calls, for at most [`DRAIN_TIMEOUT`].
     async fn hand_over<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
         let groups = self.node.groups();
         let host = host_of(actor);
-        let has_work = || actor.queue_depth() > 0 || actor.is_handling() || actor.has_stashed();
+        let has_work = || has_work(actor);
         let mut task_wait = TaskWait::default();
         let finished = async {
             groups.finish_calls(actor).await;
@@ -337,10 +367,8 @@ impl NameHolder {
             }
         };
 
-        // The wait also ends if the actor has exited, because nothing empties its mailbox then.
-        // A deposed holder that worked off its mailbox would overlap with its successor.
         let interrupted = async {
-            while is_running_or_recycled(actor) && !self.deposed.is_set() {
+            while self.can_finish(actor) {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };
@@ -375,6 +403,10 @@ impl NameHolder {
 fn host_of<M: RemoteMessage>(actor: &ActorRef<M>) -> Option<HostHandle> {
     let host = actor.system().host_at(&actor.path())?;
     (host.reference().downcast_ref() == Some(actor)).then_some(host)
+}
+
+fn has_work<M: RemoteMessage>(actor: &ActorRef<M>) -> bool {
+    actor.queue_depth() > 0 || actor.is_handling() || actor.has_stashed()
 }
 
 fn is_running_or_recycled<M>(actor: &ActorRef<M>) -> bool {

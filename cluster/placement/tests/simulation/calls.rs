@@ -284,7 +284,7 @@ fn singleton_that_cannot_start_on_the_oldest_node_moves_soon() {
     assert_eq!(groups.whereis("loader"), holder);
 }
 
-/// Handles the number 0 slowly, and then tells the number 1 to its own name.
+/// Handles the number 0 until a handover has withdrawn its name, and then tells the number 1 to it.
 #[derive(Clone)]
 struct SelfCaller {
     name: ActorHandle<Record>,
@@ -299,7 +299,7 @@ impl Actor for SelfCaller {
     async fn handle(&mut self, record: Record, _: &mut Context<Self>) -> Result<(), Failure> {
         self.outcomes.locked().push(Ok(record.number));
         if record.number == 0 {
-            sleep(SECOND).await;
+            sleep(3 * SECOND).await;
             let next = Record {
                 number: 1,
                 reply: None,
@@ -337,7 +337,7 @@ fn holder_that_tells_its_own_name_does_not_delay_its_handover() {
             let began = now();
             program.tree.terminate_child("caller").await.unwrap();
             assert_eq!(*outcomes.locked(), expected);
-            assert!(now() - began < 2 * SECOND);
+            assert!(now() - began < 4 * SECOND);
         });
     }
 }
@@ -359,7 +359,7 @@ fn draining_actor_gets_a_tell_to_its_own_name_back_at_once() {
         actor.drain();
         actor.closed().await;
         assert_eq!(*outcomes.locked(), [Ok(0), Err(1)]);
-        assert!(now() - began < 2 * SECOND);
+        assert!(now() - began < 4 * SECOND);
     });
 }
 

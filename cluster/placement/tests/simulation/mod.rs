@@ -7,6 +7,7 @@
 //! | `cluster` | Starts, stops and faults, and the checks that go with them |
 //! | `cases` | One test for each rule |
 //! | `calls` | Calls through the handle of a `Singleton` while it moves |
+//! | `cycles` | Handovers of singletons that wait for their own callers |
 //! | `elections` | Holders whose candidacies are not published, and lease providers that panic |
 //! | `keyed` | The actors of a `Keyed`: their lives, their moves, and calls between them |
 //! | `topics`, `directory` | Topics across nodes; snapshots and watches of names and groups |
@@ -30,6 +31,7 @@
 mod calls;
 mod cases;
 mod cluster;
+mod cycles;
 mod directory;
 mod elections;
 mod histories;

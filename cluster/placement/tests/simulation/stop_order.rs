@@ -17,12 +17,12 @@ use treewarden_supervisor::{Child, Supervisor};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
 
-/// The backlog of each actor.
+/// The backlog of each actor. It outlasts the 2 seconds for which a stopping singleton keeps its name.
 const JOBS: usize = 20;
 
 #[derive(Serialize, Deserialize)]
 enum Msg {
-    /// Takes 20 ms, and then tells the peer a notice.
+    /// Takes 125 ms, and then tells the peer a notice.
     Job,
     Notice,
     Ping(Reply<()>),
@@ -60,7 +60,7 @@ impl Actor for Clerk {
     async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
         match message {
             Msg::Job => {
-                sleep(SECOND / 50).await;
+                sleep(SECOND / 8).await;
                 // The tests detect a failure by the missing notice.
                 let _ = self.peer.tell(Msg::Notice).await;
             }

@@ -1,0 +1,187 @@
+//! Handovers of singletons whose handlers wait for an actor that calls the singleton.
+
+use std::future::ready;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+use treewarden_cluster::ActorHandle;
+use treewarden_cluster::remote::RemoteMessage;
+use treewarden_placement::singleton::Singleton;
+use treewarden_runtime::{Actor, Context, Failure, Reply};
+
+use super::cluster::{Cluster, Kind, SECOND, Stop};
+
+/// The backlog of each singleton.
+const JOBS: usize = 20;
+
+/// The machine that can take over both singletons.
+const SPARE: usize = 2;
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+enum Call {
+    Tell,
+    Ask,
+    /// An ask whose handler tells the asker before it replies.
+    AskWithProgress,
+}
+
+#[derive(Serialize, Deserialize)]
+enum Msg {
+    /// Takes 20 ms, and then calls the peer.
+    Job(Call),
+    /// Takes 20 ms, and is then sent to the same singleton again.
+    Repeat,
+    Notice,
+    Ping(Reply<()>),
+    PingWithProgress(Reply<()>),
+}
+
+impl RemoteMessage for Msg {
+    const NAME: &'static str = "test/partner";
+    const VERSION: u32 = 1;
+}
+
+#[derive(Clone)]
+struct Partner {
+    myself: ActorHandle<Msg>,
+    peer: ActorHandle<Msg>,
+    /// The number of jobs whose call has succeeded.
+    jobs: Arc<AtomicUsize>,
+}
+
+impl Actor for Partner {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        match message {
+            Msg::Job(call) => {
+                sleep(SECOND / 50).await;
+                let has_succeeded = match call {
+                    Call::Tell => self.peer.tell(Msg::Notice).await.is_ok(),
+                    Call::Ask => self.peer.ask(Msg::Ping).await.is_ok(),
+                    Call::AskWithProgress => self.peer.ask(Msg::PingWithProgress).await.is_ok(),
+                };
+                self.jobs.fetch_add(has_succeeded.into(), Ordering::Relaxed);
+            }
+            Msg::Repeat => {
+                sleep(SECOND / 50).await;
+                // The handover ends the repetition by returning this tell.
+                let _ = self.myself.tell(Msg::Repeat).await;
+            }
+            Msg::Notice => {}
+            Msg::Ping(reply) => reply.send(()),
+            Msg::PingWithProgress(reply) => {
+                if self.peer.tell(Msg::Notice).await.is_ok() {
+                    reply.send(());
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Three nodes with the singletons `x` and `y`, each of which has the other as its peer.
+struct Pair {
+    cluster: Cluster,
+    jobs: Arc<AtomicUsize>,
+}
+
+impl Pair {
+    /// Runs `x` on the first machine, and `y` on the given one.
+    fn new(machine_of_y: usize) -> Self {
+        let mut cluster = Cluster::new(0, 3, Duration::ZERO);
+        for machine in 0..3 {
+            cluster.start(machine, Kind::Plain);
+            cluster.run_for(SECOND);
+        }
+
+        let mut pair = Self {
+            cluster,
+            jobs: Arc::default(),
+        };
+        pair.declare(0, "x", "y");
+        pair.declare(machine_of_y, "y", "x");
+        pair.declare(SPARE, "x", "y");
+        pair.declare(SPARE, "y", "x");
+        pair
+    }
+
+    fn declare(&mut self, machine: usize, name: &'static str, peer: &'static str) {
+        let jobs = self.jobs.clone();
+        self.cluster.on(machine, async move |program| {
+            let groups = program.node.groups();
+            let partner = Partner {
+                myself: groups.named(name),
+                peer: groups.named(peer),
+                jobs,
+            };
+            let factory = move |_| ready(Ok(partner.clone()));
+            let singleton = Singleton::new(name, &program.node, factory);
+            program.tree.start_child(singleton).await.unwrap();
+        });
+        self.cluster.run_for(5 * SECOND);
+    }
+
+    fn send_backlog(&mut self, machine: usize, name: &'static str, call: Call) {
+        self.cluster.on(machine, async move |program| {
+            let partner = program.node.groups().named(name);
+            for _ in 0..JOBS {
+                assert!(partner.tell(Msg::Job(call)).await.is_ok());
+            }
+        });
+    }
+
+    /// Stops these machines together, and returns the number of jobs that have succeeded.
+    fn stop(&mut self, machines: &[usize], order: Stop) -> usize {
+        self.cluster.stop_together(machines, order);
+        self.jobs.load(Ordering::Relaxed)
+    }
+}
+
+const ORDERS: [Stop; 3] = [Stop::TreeFirst, Stop::NodeFirst, Stop::System];
+
+#[test]
+fn singleton_that_asks_a_sender_finishes_its_backlog() {
+    for order in ORDERS {
+        let mut pair = Pair::new(0);
+        pair.send_backlog(0, "x", Call::Tell);
+        pair.send_backlog(0, "y", Call::Ask);
+        assert_eq!(pair.stop(&[0], order), 2 * JOBS, "{order:?}");
+    }
+}
+
+#[test]
+fn singleton_whose_remote_worker_reports_progress_finishes_its_backlog() {
+    for order in ORDERS {
+        let mut pair = Pair::new(1);
+        pair.send_backlog(0, "x", Call::AskWithProgress);
+        assert_eq!(pair.stop(&[0], order), JOBS, "{order:?}");
+    }
+}
+
+#[test]
+fn singletons_of_two_stopping_nodes_can_tell_each_other() {
+    for order in ORDERS {
+        let mut pair = Pair::new(1);
+        pair.send_backlog(0, "x", Call::Tell);
+        pair.send_backlog(1, "y", Call::Tell);
+        assert_eq!(pair.stop(&[0, 1], order), 2 * JOBS, "{order:?}");
+    }
+}
+
+#[test]
+fn singleton_that_is_never_idle_keeps_its_name_for_two_seconds() {
+    let time = Pair::new(1).cluster.on(0, async |program| {
+        let partner = program.node.groups().named("x");
+        assert!(partner.tell(Msg::Repeat).await.is_ok());
+
+        let began = Instant::now();
+        program.tree.shutdown().await;
+        began.elapsed()
+    });
+    assert!((2 * SECOND..3 * SECOND).contains(&time), "{time:?}");
+}
