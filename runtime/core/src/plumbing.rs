@@ -63,7 +63,7 @@ pub mod routing {
     };
 }
 
-pub use crate::actor::deadlock::on_behalf_of_caller;
+pub use crate::actor::deadlock::{can_be_awaited, on_behalf_of_caller, until_awaited_by};
 
 /// Lightweight actors whose handlers are polled inside an ordinary actor's handler. Each of their
 /// handlers gets the same runtime support as an ordinary handler.

@@ -77,8 +77,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   handle those too, [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also
 ///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
 /// - Once the name is withdrawn, other actors' calls wait for the next holder. If the old holder
-///   still has work and waits for such a caller, the handover exceeds its time, so give that call a
-///   short timeout.
+///   waits for such a caller on its own node, that caller's tell goes to the old holder. If it waits
+///   for one on another node, the handover exceeds its time. That caller should tell from a task.
 /// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
 ///   They can therefore tell each other while they finish their calls. Singletons of two nodes that
 ///   stop at the same time can do so only until both have withdrawn their names.
@@ -335,8 +335,8 @@ impl NameHolder {
     /// Lets the actor work off its backlog while it still has its name, for at most
     /// [`IDLE_WAIT_TIMEOUT`].
     ///
-    /// Without the name, callers wait for the next holder, which waits for this actor. A handler that
-    /// awaited one of those callers could therefore never finish.
+    /// Without the name, callers on other nodes wait for the next holder, which waits for this actor.
+    /// A handler that awaited one of those callers could therefore never finish.
     async fn wait_until_idle<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
         let idle = async {
             while has_work(actor) && self.can_finish(actor) {

@@ -10,9 +10,10 @@ use tokio::time::{Instant, sleep};
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::{Actor, Context, Failure, Reply};
+use treewarden_runtime::{Actor, Context, Failure, Mailbox, Reply, SpawnOptions};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
+use super::program::Program;
 
 /// The backlog of each singleton.
 const JOBS: usize = 20;
@@ -171,6 +172,106 @@ fn singletons_of_two_stopping_nodes_can_tell_each_other() {
         pair.send_backlog(1, "y", Call::Tell);
         assert_eq!(pair.stop(&[0, 1], order), 2 * JOBS, "{order:?}");
     }
+}
+
+#[test]
+fn local_sender_reaches_the_old_holder_that_waits_for_it() {
+    // Each backlog outlasts the time for which the singleton keeps its name.
+    for call in [Call::Ask, Call::AskWithProgress] {
+        for order in ORDERS {
+            let mut pair = Pair::new(0);
+            for _ in 0..8 {
+                pair.send_backlog(0, "x", Call::Tell);
+                pair.send_backlog(0, "y", call);
+            }
+            let jobs = pair.stop(&[0], order);
+            assert_eq!(jobs, 16 * JOBS, "{call:?}, {order:?}");
+        }
+    }
+}
+
+/// Tells its singleton a notice for each message, before any reply.
+struct Reflector(ActorHandle<Msg>);
+
+impl Actor for Reflector {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        assert!(self.0.tell(Msg::Notice).await.is_ok());
+        if let Msg::Ping(reply) = message {
+            reply.send(());
+        }
+        Ok(())
+    }
+}
+
+/// Returns the partner of the singleton `z`. Its peer is a local [`Reflector`] with a small mailbox.
+fn partner_of_reflector(program: &Program, jobs: Arc<AtomicUsize>) -> Partner {
+    let myself = program.node.groups().named("z");
+    let options = SpawnOptions::new().mailbox(Mailbox::bounded(2));
+    let system = program.node.system();
+    let reflector = system.spawn_with(options, Reflector(myself.clone()));
+    Partner {
+        myself,
+        peer: reflector.unwrap().into(),
+        jobs,
+    }
+}
+
+#[test]
+fn old_holder_that_fills_the_mailbox_of_a_sender_finishes_its_backlog() {
+    let mut pair = Pair::new(0);
+    for machine in [0, SPARE] {
+        let jobs = pair.jobs.clone();
+        pair.cluster.on(machine, async move |program| {
+            let partner = partner_of_reflector(&program, jobs);
+            let singleton = Singleton::new("z", &program.node, move |_| ready(Ok(partner.clone())));
+            program.tree.start_child(singleton).await.unwrap();
+        });
+        pair.cluster.run_for(5 * SECOND);
+    }
+
+    for _ in 0..8 {
+        pair.send_backlog(0, "z", Call::Tell);
+    }
+    assert_eq!(pair.stop(&[0], Stop::TreeFirst), 8 * JOBS);
+}
+
+/// Asks its peer before it handles any message.
+struct Starter(Partner);
+
+impl Actor for Starter {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn started(&mut self, _: &mut Context<Self>) -> Result<(), Failure> {
+        Ok(self.0.peer.ask(Msg::Ping).await?)
+    }
+
+    async fn handle(&mut self, _: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        self.0.jobs.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+}
+
+#[test]
+fn local_sender_reaches_a_singleton_whose_start_waits_for_it() {
+    let mut pair = Pair::new(0);
+    let handled = pair.jobs.clone();
+    pair.cluster.on(0, async move |program| {
+        let partner = partner_of_reflector(&program, handled);
+
+        // The reflector is already waiting when the singleton starts.
+        assert!(partner.peer.tell(Msg::Notice).await.is_ok());
+        sleep(SECOND).await;
+        let factory = move |_| ready(Ok(Starter(partner.clone())));
+        let singleton = Singleton::new("z", &program.node, factory);
+        program.tree.start_child(singleton).await.unwrap();
+    });
+
+    pair.cluster.run_for(5 * SECOND);
+    assert_eq!(pair.jobs.load(Ordering::Relaxed), 2);
 }
 
 #[test]

@@ -15,11 +15,11 @@ use std::{
 use tokio::{
     sync::{RwLock, Semaphore, oneshot},
     task::yield_now,
-    time::{Instant, sleep, timeout_at},
+    time::{Instant, sleep, timeout, timeout_at},
 };
 use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
-use treewarden_runtime::{AskError, MessageContext, TellError, routing::AskTerms, wire};
+use treewarden_runtime::{AskError, MessageContext, TellError, plumbing, routing::AskTerms, wire};
 
 use super::ask::Question;
 use crate::{
@@ -33,6 +33,9 @@ use crate::{
 
 /// How often a waiting call requests a link to the holder. The link has its own backoff.
 const REDIAL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// How often a waiting tell checks whether a local singleton waits for its sender.
+const CYCLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long a call that found the holder stopped waits for the directory to confirm that. An actor
 /// that its supervisor can start again keeps its name, and the call then fails.
@@ -106,7 +109,7 @@ struct Lookup<M> {
 
 struct Holder<M> {
     actor: ClusterRef<M>,
-    /// `None` for a singleton that calls itself while it does not hold its name.
+    /// `None` for a local singleton that is called while it does not hold its name.
     address: Option<Arc<Address>>,
     /// Whether its node has announced that it is draining or stopped. A local holder refuses
     /// messages itself, so this is set only for one that calls itself at the end of its handover.
@@ -134,6 +137,12 @@ impl<M> Clone for Holder<M> {
             asks: self.asks.clone(),
         }
     }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Call {
+    Tell,
+    Ask,
 }
 
 /// The reason why a call got no holder.
@@ -237,7 +246,7 @@ impl<M: RemoteMessage> Named<M> {
     pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
         let mut deadline = Instant::now() + self.wait_time;
         loop {
-            let holder = match self.wait_for_holder(deadline).await {
+            let holder = match self.wait_for_holder(deadline, Call::Tell).await {
                 Ok(holder) => holder,
                 Err(reason) => return Err(self.tell_error(reason, message)),
             };
@@ -303,7 +312,7 @@ impl<M: RemoteMessage> Named<M> {
         drop(links);
 
         loop {
-            let holder = self.wait_for_holder(deadline).await;
+            let holder = self.wait_for_holder(deadline, Call::Ask).await;
             let holder = holder.map_err(|reason| self.ask_error(reason))?;
             if holder.is_stopped {
                 if self.is_replaced(&holder, deadline, || true).await {
@@ -365,7 +374,11 @@ impl<M: RemoteMessage> Named<M> {
     }
 
     /// Returns a holder that is local, has an established link, or is known to be stopped.
-    async fn wait_for_holder(self: &Arc<Self>, deadline: Instant) -> Result<Holder<M>, NoHolder> {
+    async fn wait_for_holder(
+        self: &Arc<Self>,
+        deadline: Instant,
+        call: Call,
+    ) -> Result<Holder<M>, NoHolder> {
         if let Some(holder) = self.cached().filter(needs_no_link) {
             return Ok(holder);
         }
@@ -389,9 +402,40 @@ impl<M: RemoteMessage> Named<M> {
             self.dial_unless_searching();
             return Err(NoHolder::TooManyCalls);
         };
+        // A singleton that waits for the caller could not reply, so an ask stays for the next holder.
+        let can_end_cycle = call == Call::Tell && plumbing::can_be_awaited();
+        let search = async {
+            tokio::select! {
+                biased;
+                found = self.await_search() => found,
+                singleton = self.until_awaited_by_singleton(), if can_end_cycle => Ok(singleton),
+            }
+        };
+
         // The box keeps the future of a call that need not wait small.
-        let found = Box::pin(timeout_at(deadline, self.await_search())).await;
+        let found = Box::pin(timeout_at(deadline, search)).await;
         found.unwrap_or(Err(NoHolder::TimedOut))
+    }
+
+    /// Returns the local singleton of this name once it waits for the caller in its start or its
+    /// handover. The name gets no holder before the caller has continued.
+    async fn until_awaited_by_singleton(&self) -> Holder<M> {
+        loop {
+            let Some(singleton) = self.groups.local_singleton::<M>(&self.name) else {
+                sleep(CYCLE_CHECK_INTERVAL).await;
+                continue;
+            };
+
+            let awaited = plumbing::until_awaited_by(&singleton.actor);
+            if timeout(CYCLE_CHECK_INTERVAL, awaited).await.is_ok() {
+                return Holder {
+                    actor: ClusterRef::Local(singleton.actor),
+                    address: None,
+                    is_stopped: false,
+                    asks: None,
+                };
+            }
+        }
     }
 
     /// Requests a link to the holder for later calls. If no call may wait, no search does that.

@@ -47,6 +47,8 @@ pub(crate) enum Wait {
     },
     /// Capacity in a work queue, which any of its workers can free.
     Workers,
+    /// The end of an actor's start or handover, which delays a message for that actor.
+    Transition,
 }
 
 /// The names of an ask's types. They describe its message without any cost to the ask.
@@ -95,7 +97,7 @@ impl Entry {
     fn place(&self) -> Option<Place> {
         match self.wait {
             Wait::Capacity { ticket } => Some((self.targets[0].address(), ticket)),
-            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers => None,
+            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers | Wait::Transition => None,
         }
     }
 
@@ -105,7 +107,7 @@ impl Entry {
             Wait::Capacity { ticket } => {
                 self.breaks.is_none() && self.targets[0].is_sender_waiting(ticket)
             }
-            Wait::Workers => self.breaks.is_none(),
+            Wait::Workers | Wait::Transition => self.breaks.is_none(),
             Wait::Reply(_) | Wait::Tasks { .. } => true,
         }
     }
@@ -137,7 +139,7 @@ struct Findings {
 }
 
 impl Waits {
-    /// Breaks the cycles through a wait, as far as they have a wait for capacity.
+    /// Breaks the cycles through a wait, as far as they have a wait for capacity or for a transition.
     fn search(&mut self, wait: WaitId, probe: Probe) -> Findings {
         let mut findings = Findings::default();
         while let Some(mut waits) = self.graph.cycle_from(wait, &Entry::is_blocking) {
@@ -158,7 +160,8 @@ impl Waits {
                 is_new |= !actor.core().is_traced();
                 actor.core().trace();
             }
-            if self.overdraft_log.admits(LOG_PAUSE) || is_new {
+            let overdraws = !matches!(self.graph.get(waits[0]).wait, Wait::Transition);
+            if overdraws && (self.overdraft_log.admits(LOG_PAUSE) || is_new) {
                 findings.broken.get_or_insert_with(|| cycle.clone());
             }
 
@@ -169,15 +172,17 @@ impl Waits {
         findings
     }
 
-    /// Returns the position of the wait that must break the cycle. It prefers a mailbox that has
-    /// some overdraft left, then a work queue, and then a mailbox that will refuse its message.
+    /// Returns the position of the wait that must break the cycle. It prefers one that needs no
+    /// overdraft, then a mailbox that has some overdraft left, then a work queue, and then a mailbox
+    /// that will refuse its message.
     fn choose_sender(&self, cycle: &[WaitId]) -> Option<usize> {
         let ranked = cycle.iter().enumerate().filter_map(|(position, wait)| {
             let entry = self.graph.get(*wait);
             let rank = match entry.wait {
-                Wait::Capacity { .. } if entry.targets[0].can_overdraw() => 0,
-                Wait::Workers => 1,
-                Wait::Capacity { .. } => 2,
+                Wait::Transition => 0,
+                Wait::Capacity { .. } if entry.targets[0].can_overdraw() => 1,
+                Wait::Workers => 2,
+                Wait::Capacity { .. } => 3,
                 Wait::Reply(_) | Wait::Tasks { .. } => return None,
             };
             Some((rank, position))
@@ -334,7 +339,7 @@ impl Registration {
     }
 
     /// Returns the cycle that this wait must break. Otherwise `waker` is woken once there is one.
-    fn cycle_to_break(&self, waker: &Waker) -> Option<Arc<Cycle>> {
+    pub(super) fn cycle_to_break(&self, waker: &Waker) -> Option<Arc<Cycle>> {
         // The previous waker is dropped after the lock.
         let mut waker = waker.clone();
         let mut waits = self.detector.waits.locked();
