@@ -60,8 +60,17 @@ pub(super) struct State {
 
 struct LocalSingleton {
     target: String,
-    /// Whether it has withdrawn its name, because it is about to stop.
-    has_withdrawn: bool,
+    phase: SingletonPhase,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum SingletonPhase {
+    /// It starts or runs.
+    Active,
+    /// It has withdrawn its name, and handles its remaining calls.
+    HandingOver,
+    /// It stops without waiting for further messages.
+    Finished,
 }
 
 impl State {
@@ -124,7 +133,7 @@ impl State {
 /// A local singleton that does not hold its name now.
 pub(super) struct Nameless<M> {
     pub(super) actor: ActorRef<M>,
-    pub(super) has_withdrawn: bool,
+    pub(super) phase: SingletonPhase,
 }
 
 struct MarkedTree {
@@ -428,7 +437,7 @@ impl ClusterGroups {
         let record = |state: &mut State, target: &str| {
             let singleton = LocalSingleton {
                 target: target.to_owned(),
-                has_withdrawn: false,
+                phase: SingletonPhase::Active,
             };
             state.singletons.insert(name.to_owned(), singleton);
             Ok(())
@@ -447,7 +456,7 @@ impl ClusterGroups {
             if state.locals.contains_key(&target) {
                 let singleton = LocalSingleton {
                     target,
-                    has_withdrawn: true,
+                    phase: SingletonPhase::HandingOver,
                 };
                 state.singletons.insert(name.to_owned(), singleton);
             }
@@ -455,18 +464,26 @@ impl ClusterGroups {
         self.unregister(name);
     }
 
+    /// Records the end of a singleton's handover. No other actor's tell goes to it from now on.
+    #[doc(hidden)]
+    pub fn finish_singleton(&self, name: &str) {
+        if let Some(singleton) = self.directory.locked().singletons.get_mut(name) {
+            singleton.phase = SingletonPhase::Finished;
+        }
+    }
+
     /// Returns the local singleton that is about to get this name or has withdrawn it, unless it is
     /// gone.
     pub(super) fn local_singleton<M: RemoteMessage>(&self, name: &str) -> Option<Nameless<M>> {
         let state = self.directory.locked();
         let singleton = state.singletons.get(name)?;
-        let has_withdrawn = singleton.has_withdrawn;
+        let phase = singleton.phase;
         let local: Arc<dyn Any> = state.locals.get(&singleton.target)?.actor.clone();
         drop(state);
 
         Some(Nameless {
             actor: local.downcast_ref().cloned()?,
-            has_withdrawn,
+            phase,
         })
     }
 

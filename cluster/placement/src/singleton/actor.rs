@@ -65,8 +65,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// Calls wait for the next holder, within their timeout and the handle's
 /// [limits](treewarden_cluster::groups::WaitLimits).
 ///
-/// - When the holder stops gracefully, it keeps the name and accepts calls until it is idle, for at
-///   most 2 seconds. It then withdraws the name, and has up to 5 seconds to handle
+/// - When the holder stops gracefully, it keeps the name and accepts calls until it is idle or its
+///   backlog has doubled, for at most 2 seconds. It then withdraws the name, and has up to 5 seconds to handle
 ///   the calls that any node has accepted for it, and to send its deferred replies. Asks that it has
 ///   not begun go to the next holder, and tells that are left over become dead letters.
 ///   An actor that exits or waits for its restart is not restarted, which ends that time early.
@@ -77,8 +77,9 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   handle those too, [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also
 ///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
 /// - Once the name is withdrawn, other actors' calls wait for the next holder. If the old holder
-///   waits for such a caller on its own node, that caller's tell goes to the old holder. If it waits
-///   for one on another node, the handover exceeds its time. That caller should tell from a task.
+///   waits for such a caller on its own node, that caller's tell goes to the old holder. If the
+///   caller asks, is the actor of a key, or runs on another node, the handover exceeds its time.
+///   Such a caller should return its results in its reply.
 /// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
 ///   They can therefore tell each other while they finish their calls. Singletons of two nodes that
 ///   stop at the same time can do so only until both have withdrawn their names.
@@ -329,6 +330,7 @@ impl NameHolder {
                 "the restart of the singleton's actor failed permanently, so this node ends its term"
             ),
         }
+        self.node.groups().finish_singleton(&self.name);
         Ok(())
     }
 
@@ -338,8 +340,11 @@ impl NameHolder {
     /// Without the name, callers on other nodes wait for the next holder, which waits for this actor.
     /// A handler that awaited one of those callers could therefore never finish.
     async fn wait_until_idle<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
+        // An overloaded actor would accept more than it can handle in the rest of the handover.
+        let depth_max = 2 * (actor.queue_depth() + 1);
+        let keeps_up = || actor.queue_depth() <= depth_max;
         let idle = async {
-            while has_work(actor) && self.can_finish(actor) {
+            while has_work(actor) && keeps_up() && self.can_finish(actor) {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep};
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::RemoteMessage;
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::{Actor, Context, Failure, Mailbox, Reply, SpawnOptions};
+use treewarden_runtime::{Actor, Context, ExitReason, Failure, Mailbox, Reply, SpawnOptions};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
 use super::program::Program;
@@ -272,6 +272,68 @@ fn local_sender_reaches_a_singleton_whose_start_waits_for_it() {
 
     pair.cluster.run_for(5 * SECOND);
     assert_eq!(pair.jobs.load(Ordering::Relaxed), 2);
+}
+
+/// Asks its peer after its last message.
+struct Finisher(Partner);
+
+impl Actor for Finisher {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, _: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        self.0.jobs.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
+        let _ = self.0.peer.ask(Msg::Ping).timeout(SECOND).await;
+    }
+}
+
+#[test]
+fn tell_waits_for_the_next_holder_once_the_handover_is_over() {
+    for drains in [false, true] {
+        let mut pair = Pair::new(0);
+        for machine in [0, SPARE] {
+            let handled = pair.jobs.clone();
+            pair.cluster.on(machine, async move |program| {
+                let partner = partner_of_reflector(&program, handled);
+                let factory = move |_| ready(Ok(Finisher(partner.clone())));
+                let singleton = Singleton::new("z", &program.node, factory)
+                    .configure_actor(move |child| child.drain(drains));
+                program.tree.start_child(singleton).await.unwrap();
+            });
+            pair.cluster.run_for(5 * SECOND);
+        }
+
+        pair.cluster
+            .on(0, async |program| program.tree.shutdown().await);
+        pair.cluster.run_for(5 * SECOND);
+        assert_eq!(pair.jobs.load(Ordering::Relaxed), 1, "drains: {drains}");
+    }
+}
+
+#[test]
+fn overloaded_singleton_withdraws_its_name_before_its_backlog_is_too_long() {
+    let mut pair = Pair::new(1);
+    let groups = pair.cluster.program(0).node.groups();
+    let producer = pair.cluster.spawn(0, async move {
+        // The singleton handles a fifth of these jobs in the same time.
+        let partner = groups.named("x");
+        for _ in 0..25 * JOBS {
+            assert!(partner.tell(Msg::Job(Call::Tell)).await.is_ok());
+            sleep(SECOND / 250).await;
+        }
+    });
+
+    pair.cluster.run_for(SECOND / 10);
+    pair.cluster.on(0, async |program| {
+        program.tree.terminate_child("x").await.unwrap()
+    });
+    pair.cluster.join(producer);
+    pair.cluster.run_for(20 * SECOND);
+    assert_eq!(pair.jobs.load(Ordering::Relaxed), 25 * JOBS);
 }
 
 #[test]

@@ -19,13 +19,16 @@ use tokio::{
 };
 use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
-use treewarden_runtime::{AskError, MessageContext, TellError, plumbing, routing::AskTerms, wire};
+use treewarden_runtime::{
+    ActorRef, AskError, MessageContext, TellError, plumbing, routing::AskTerms, wire,
+};
 
 use super::ask::Question;
 use crate::{
     groups::{
         Address, ClusterGroups, ClusterRef, ClusterTellError, Found, drain,
-        local::LocalAsks,
+        handle::SingletonPhase,
+        local::{LocalActor, LocalAsks},
         watch::{Subject, Watch},
     },
     remote::{OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError, repeatable::Repeatable},
@@ -34,8 +37,10 @@ use crate::{
 /// How often a waiting call requests a link to the holder. The link has its own backoff.
 const REDIAL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// How often a waiting tell checks whether a local singleton waits for its sender.
-const CYCLE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// How often a waiting tell checks whether a local singleton waits for its sender. The interval
+/// doubles up to the maximum, because thousands of tells can wait for a slow start.
+const CYCLE_CHECK_INTERVAL_MIN: Duration = Duration::from_millis(100);
+const CYCLE_CHECK_INTERVAL_MAX: Duration = Duration::from_secs(1);
 
 /// How long a call that found the holder stopped waits for the directory to confirm that. An actor
 /// that its supervisor can start again keeps its name, and the call then fails.
@@ -388,7 +393,8 @@ impl<M: RemoteMessage> Named<M> {
         let singleton = self.groups.local_singleton::<M>(&self.name);
         if let Some(myself) = singleton.filter(|singleton| singleton.actor.is_current()) {
             return Ok(Holder {
-                is_stopped: myself.has_withdrawn && myself.actor.queue_depth() == 0,
+                is_stopped: myself.phase != SingletonPhase::Active
+                    && myself.actor.queue_depth() == 0,
                 actor: ClusterRef::Local(myself.actor),
                 address: None,
                 asks: None,
@@ -420,22 +426,36 @@ impl<M: RemoteMessage> Named<M> {
     /// Returns the local singleton of this name once it waits for the caller in its start or its
     /// handover. The name gets no holder before the caller has continued.
     async fn until_awaited_by_singleton(&self) -> Holder<M> {
+        let mut interval = CYCLE_CHECK_INTERVAL_MIN;
         loop {
-            let Some(singleton) = self.groups.local_singleton::<M>(&self.name) else {
-                sleep(CYCLE_CHECK_INTERVAL).await;
-                continue;
+            let awaited = async {
+                let Some(actor) = self.serving_singleton() else {
+                    return pending().await;
+                };
+                plumbing::until_awaited_by(&actor).await;
+                actor
             };
 
-            let awaited = plumbing::until_awaited_by(&singleton.actor);
-            if timeout(CYCLE_CHECK_INTERVAL, awaited).await.is_ok() {
+            // The handover may have ended during the wait, and the cycle may come from `stopped`.
+            if let Ok(actor) = timeout(interval, awaited).await
+                && self.serving_singleton().as_ref() == Some(&actor)
+            {
                 return Holder {
-                    actor: ClusterRef::Local(singleton.actor),
+                    actor: ClusterRef::Local(actor),
                     address: None,
                     is_stopped: false,
                     asks: None,
                 };
             }
+            interval = CYCLE_CHECK_INTERVAL_MAX.min(2 * interval);
         }
+    }
+
+    /// Returns the local singleton of this name, unless it would no longer handle a message.
+    fn serving_singleton(&self) -> Option<ActorRef<M>> {
+        let singleton = self.groups.local_singleton::<M>(&self.name)?;
+        let is_over = singleton.phase == SingletonPhase::Finished || singleton.actor.is_stopped();
+        (!is_over).then_some(singleton.actor)
     }
 
     /// Requests a link to the holder for later calls. If no call may wait, no search does that.
@@ -544,8 +564,9 @@ impl<M: RemoteMessage> Named<M> {
             return false;
         }
 
+        // A singleton without its name has stopped waiting for the caller.
         let Some(address) = &holder.address else {
-            return false;
+            return true;
         };
 
         let mut name = self.watch(Subject::Name(self.name.clone()));
