@@ -113,9 +113,6 @@ async fn leaving_node_releases_the_lease_for_its_successor() {
         }
     };
     timeout(LIMIT, know_each_other).await.unwrap();
-
-    // A node that is left alone before it has joined runs no singleton.
-    timeout(LIMIT, b.joined()).await.unwrap().unwrap();
     a.shutdown().await;
     let (next_token, _second) = timeout(LIMIT, waits).await.unwrap().unwrap();
     assert!(next_token > token);

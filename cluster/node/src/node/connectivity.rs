@@ -65,6 +65,14 @@ impl Connectivity {
         self.members_min
     }
 
+    /// Records that all other members have left gracefully. No node is left to judge this one's
+    /// links, and none can still hold its work.
+    pub(super) fn outlive_others(&mut self) {
+        if self.join == Join::AwaitsLink {
+            self.join = Join::Complete;
+        }
+    }
+
     /// Evaluates the current state. `members` is the number of reachable members, including this one
     /// and those without links. It is 0 while this node is down.
     pub(super) fn observe(&mut self, now: Duration, members: usize, nodes: &[Neighbor]) -> Verdict {

@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{
     agent::CallError,
-    membership::{CUT_OFF, DownReason, Metadata, State},
+    membership::{CUT_OFF, DownReason, MemberInfo, Metadata, State},
     singleton::age,
 };
 
@@ -203,6 +203,9 @@ impl Inner {
                 1 + members.filter(|member| member.state.is_reachable()).count()
             })
         };
+        if members == 1 && self.have_all_others_left() {
+            connectivity.outlive_others();
+        }
         let now = readiness.started.elapsed();
         let verdict = connectivity.observe(now, members, &neighbors);
 
@@ -211,6 +214,13 @@ impl Inner {
             has_joined.send_if_modified(|has_joined| !std::mem::replace(has_joined, true));
         }
         verdict
+    }
+
+    /// Returns whether this node knows other members, and all of them have left gracefully.
+    fn have_all_others_left(&self) -> bool {
+        let others = self.agent.members();
+        let has_left = |member: &MemberInfo| member.state == State::Down(DownReason::Left);
+        !others.is_empty() && others.iter().all(has_left)
     }
 
     /// Returns the other nodes with which this one should be able to have links.

@@ -485,3 +485,26 @@ fn election_in_a_busy_select_ends_with_its_node() {
         ended.unwrap();
     });
 }
+
+#[test]
+fn node_without_a_link_has_joined_once_all_others_have_left() {
+    for has_left in [true, false] {
+        let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+        cluster.founds = true;
+        cluster.start(0, Kind::Candidate);
+        cluster.run_for(SECOND);
+        cluster.stall_links(1, true);
+        cluster.start(1, Kind::Candidate);
+        cluster.run_for(3 * SECOND);
+        assert_eq!(cluster.holder(), Some(0));
+
+        // A node that has only gone silent may still run the singleton.
+        if has_left {
+            cluster.stop(0, Stop::TreeFirst);
+        } else {
+            cluster.kill(0);
+        }
+        cluster.run_for(LINKS_JUDGED);
+        assert_eq!(cluster.holder(), has_left.then_some(1));
+    }
+}
