@@ -35,3 +35,17 @@ s/käse; rm: shard "/käse; rm: in "/
 # The package `shared` enables `s3`, which 0.1.1 did not have. That links serde_json, whose comparisons
 # with integers make the type of this empty array ambiguous.
 s/(receiver.numbers(), \[\],/(receiver.numbers(), [0u64; 0],/
+
+# The result of a reload now also lists the changes that need a restart.
+s/assert_eq!(said, change);/assert!(said.starts_with(change));/
+
+# The error now names the entry of the table that is not a string.
+/values = { a = 1 }",$/{
+n
+s/"metadata.values"/"metadata.values.a"/
+n
+s/"a table of strings"/"a string"/
+}
+
+# An exit during a stop now names the message that the actor was handling, as other exits do.
+s/\(slow was stopped, but exited abnormally: killed\)"/\1; it was handling busy"/
