@@ -66,9 +66,9 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 /// [limits](treewarden_cluster::groups::WaitLimits).
 ///
 /// - When the holder stops gracefully, it keeps the name and accepts calls until it is idle or its
-///   backlog has doubled, for at most 2 seconds. It then withdraws the name, and has up to 5 seconds to handle
-///   the calls that any node has accepted for it, and to send its deferred replies. Asks that it has
-///   not begun go to the next holder, and tells that are left over become dead letters.
+///   backlog has doubled, for at most 2 seconds. It then withdraws the name, and has up to 5 seconds
+///   to handle the calls that any node has accepted for it, and to send its deferred replies. Asks
+///   that it has not begun go to the next holder, and tells that are left over become dead letters.
 ///   An actor that exits or waits for its restart is not restarted, which ends that time early.
 ///   A [recycled](Child::recycle) actor starts again, and continues with the calls.
 ///   Its own calls to the name do not wait for the next holder.
