@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::task::Poll;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use treewarden_persistence::{Expected, NewEvent, StoreOptions};
 use treewarden_test_support::soon;
 
@@ -26,8 +27,12 @@ async fn ends_within(mut future: Pin<&mut impl Future>, mut polls: usize) -> boo
 #[tokio::test]
 async fn paused_purge_holds_up_no_other_purge() {
     for polls in 1.. {
-        let store = open(&Database::default()).await;
+        let database = Database::default();
+        let store = open(&database).await;
         put_all(&store, 10, 100).await;
+
+        // The writer's thread can finish each commit before the purge waits for it.
+        database.contents().yields = true;
         let mut paused = Box::pin(store.purge(Duration::MAX));
         if ends_within(paused.as_mut(), polls).await {
             return assert!(polls > 1, "the purge has never waited");
@@ -39,18 +44,22 @@ async fn paused_purge_holds_up_no_other_purge() {
 
 #[tokio::test]
 async fn paused_append_holds_up_no_other_append() {
+    let database = Database::default();
     let options = StoreOptions::new().queue_bytes(1);
-    let store = options
-        .open(Database::default().storage(true))
-        .await
-        .unwrap();
+    let store = options.open(database.storage(true)).await.unwrap();
     let journal = store.journal("a");
     let append = || journal.append(Expected::Any, &[NewEvent::new("note", 1, b"text")]);
 
-    // Each append needs the whole queue, so the second one waits for capacity.
-    let first = append();
-    let mut paused = Box::pin(append());
-    assert!(!ends_within(paused.as_mut(), 1).await);
+    // Each append needs the whole queue, so the second one waits for capacity. The lock keeps the
+    // writer's thread from freeing that capacity earlier.
+    let (first, paused) = {
+        let _locked = database.contents();
+        let first = append();
+        let mut paused = append();
+        assert!((&mut paused).now_or_never().is_none());
+        (first, paused)
+    };
+
     first.await.unwrap();
     assert_eq!(soon(append()).await.unwrap().sequence, 3);
     paused.await.unwrap();
