@@ -38,6 +38,10 @@ pub(super) enum Handling {
     Forward(Route),
     /// Asks another actor, and answers after that.
     Relay(Route),
+    /// Asks the back of its own node for a [`Report`](Self::Report), and answers after that.
+    Delegate,
+    /// Tells the singleton, and answers after that.
+    Report,
     /// Answers, and stops the actor.
     Stop,
     /// Answers, and drains the actor.
@@ -137,14 +141,24 @@ impl Clerk {
         }
     }
 
-    async fn relay(&self, call: Call, route: Route) {
+    async fn relay(&self, call: Call, route: Route, handling: Handling) {
         let is_ask = true;
-        let id = self
-            .site
-            .book
-            .open(self.party, route, Handling::Answer, is_ask);
-        let question = Call::new(id, Handling::Answer, call.bytes);
+        let id = self.site.book.open(self.party, route, handling, is_ask);
+        let question = Call::new(id, handling, call.bytes);
         self.site.clone().ask(route, question, None).await;
+        self.answer(call);
+    }
+
+    async fn report(&self, call: Call) {
+        let is_ask = false;
+        let book = &self.site.book;
+        let id = book.open(self.party, Route::Singleton, Handling::Answer, is_ask);
+
+        // The handler may be killed while it waits.
+        book.change(id, |entry| entry.end = Some(End::Abandoned));
+        let may_wait = true;
+        let notice = Call::new(id, Handling::Answer, call.bytes);
+        self.site.tell(Route::Singleton, notice, may_wait).await;
         self.answer(call);
     }
 }
@@ -173,7 +187,12 @@ impl Actor for Clerk {
                 cx.send_after(time, call);
             }
             Handling::Forward(route) => self.forward(call, route).await,
-            Handling::Relay(route) => self.relay(call, route).await,
+            Handling::Relay(route) => self.relay(call, route, Handling::Answer).await,
+            Handling::Delegate => {
+                let back = Route::Back(self.site.handles.machine);
+                self.relay(call, back, Handling::Report).await;
+            }
+            Handling::Report => self.report(call).await,
             Handling::Drain => {
                 self.answer(call);
                 cx.drain();

@@ -151,7 +151,7 @@ impl Run {
 
 #[test]
 fn every_call_ends_once_and_its_error_tells_the_truth() {
-    for_seeds(12, |seed| {
+    for_seeds(24, |seed| {
         let mut run = Run::new(seed);
         let machines = 0..run.plan.machines;
         machines.clone().for_each(|machine| run.start(machine));
