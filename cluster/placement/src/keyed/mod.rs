@@ -181,6 +181,14 @@ impl<M: RemoteMessage> Keyed<M> {
     }
 
     /// Sets the mailbox of each actor. The default is that of other actors.
+    ///
+    /// With [`Overflow::Refuse`](treewarden_runtime::Overflow::Refuse), a key counts as
+    /// [stalled](Self::stall_timeout) as soon as a tell finds its mailbox full. The tells that were
+    /// accepted until then are still handled.
+    ///
+    /// A sender cannot apply the rules of a mailbox that [weighs](Mailbox::weigh),
+    /// [sheds](Mailbox::shed) or [is fair](Mailbox::fair_by). A tell that is too heavy, or that such
+    /// a policy rejects, therefore becomes a dead letter on the host.
     pub fn mailbox(mut self, mailbox: Mailbox) -> Self {
         self.settings.mailbox = mailbox;
         self

@@ -7,6 +7,7 @@
 use std::{
     collections::VecDeque,
     sync::{Arc, Weak},
+    time::Duration,
 };
 
 use tokio::{
@@ -34,6 +35,10 @@ const BACKLOG_MAX: usize = 65_536;
 
 /// The replies of this many dropped asks are found in one pass over a bucket.
 const DROPPED_ASKS_MAX: usize = 1024;
+
+/// The bounds of the pause before a mailbox is offered a tell again that it has refused.
+const OFFER_PAUSE_MIN: Duration = Duration::from_millis(1);
+const OFFER_PAUSE_MAX: Duration = Duration::from_millis(50);
 
 /// What waits for the mailbox of one key. It exists while its task runs.
 pub(super) struct Backlog<M> {
@@ -193,6 +198,14 @@ impl<M: RemoteMessage> Actors<M> {
                 }
             };
 
+            let told = match told {
+                Err(TellError::Full(message)) if !call.is_ask && receiver.keeps_refused_tells() => {
+                    self.refuse_calls(key);
+                    receiver.offer_again(message, &call.travelling).await
+                }
+                told => told,
+            };
+
             let Err(error) = told else {
                 return;
             };
@@ -227,6 +240,17 @@ impl<M: RemoteMessage> Actors<M> {
             }
         }
 
+        self.refuse_calls(key);
+        log_limited!(
+            self.settings,
+            warn,
+            "a full mailbox took no message within the `stall_timeout`; calls are refused until it does",
+            path = &*self.path_of(key)
+        );
+    }
+
+    /// Makes the senders of a key get their calls back, until its mailbox has taken the current one.
+    fn refuse_calls(&self, key: &str) {
         if let Some(backlog) = self.state.locked().backlogs.get_mut(key) {
             backlog.is_stalled = true;
             self.claim_full_name(key, backlog);
@@ -234,12 +258,6 @@ impl<M: RemoteMessage> Actors<M> {
                 granted.refuse(AskError::Refused);
             }
         }
-        log_limited!(
-            self.settings,
-            warn,
-            "a full mailbox took no message within the `stall_timeout`; calls are refused until it does",
-            path = &*self.path_of(key)
-        );
     }
 
     /// Begins a delivery, and creates the actor if necessary.
@@ -325,6 +343,34 @@ impl<M> Backlog<M> {
 }
 
 impl<M: RemoteMessage> Receiver<'_, M> {
+    /// Returns whether a tell that the mailbox has just refused stays in the backlog.
+    ///
+    /// Only a mailbox that sheds or is fair counts its refusals. It has refused this message in favor
+    /// of others, which must not wait behind it.
+    fn keeps_refused_tells(&self) -> bool {
+        !self.is_failing && self.actor.mailbox_load().refused.total() == 0
+    }
+
+    /// Offers a tell until the mailbox no longer refuses it. Its sender cannot get it back any more,
+    /// and a mailbox that refuses does not signal free capacity.
+    async fn offer_again(
+        &self,
+        mut message: M,
+        travelling: &Travelling,
+    ) -> Result<(), TellError<M>> {
+        let mut pause = OFFER_PAUSE_MIN;
+        loop {
+            sleep(pause).await;
+            pause = OFFER_PAUSE_MAX.min(2 * pause);
+
+            let context = travelling.get().map(MessageContext::once_more);
+            match guest::try_pass_on(&self.actor, message, context, travelling.is_request) {
+                Err(TellError::Full(refused)) => message = refused,
+                told => return told,
+            }
+        }
+    }
+
     /// Waits for the exit of an actor that has closed its mailbox to drain it, and returns whether
     /// another attempt can succeed.
     async fn wait_until_reopened(&self) -> bool {

@@ -3,10 +3,10 @@
 use tokio::time::Instant;
 use treewarden_cluster::groups::ClusterTellError;
 use treewarden_cluster::remote::RemoteTellError;
-use treewarden_runtime::{AskError, Mailbox};
+use treewarden_runtime::{AskError, Mailbox, Overflow};
 
 use super::*;
-use crate::simulation::cluster::past_deadline;
+use crate::simulation::cluster::{Stop, past_deadline};
 
 #[test]
 fn busy_key_slows_its_senders_and_no_other_key() {
@@ -152,6 +152,83 @@ fn stalled_key_keeps_the_tells_of_another_node_and_refuses_its_asks() {
     });
     game.cluster.run_for(10 * SECOND);
     assert_eq!(game.notes("hung"), Vec::from_iter(0..accepted));
+}
+
+#[test]
+fn refusing_key_returns_each_tell_or_handles_it() {
+    let built_in: fn(_) -> _ =
+        |keyed: Keyed<Msg>| keyed.mailbox(Mailbox::bounded(4).overflow(Overflow::Refuse));
+    let custom: fn(_) -> _ =
+        |keyed: Keyed<Msg>| keyed.mailbox(Mailbox::bounded(4).overflow_policy(Overflow::Refuse));
+
+    // The sender is on the host, or on another node.
+    for (configure, sender) in [(built_in, 0), (built_in, 1), (custom, 0)] {
+        let mut game = Game::new(2);
+        game.configure = configure;
+        game.cluster.start(1, Kind::Plain);
+        game.start(0);
+        game.until_balanced(1);
+        game.locate_all(sender, 1);
+
+        let accepted = game.on(sender, async |rooms| {
+            let room = rooms.of("a");
+            room.tell(Msg::Sleep(20 * SECOND)).await.unwrap();
+            let mut accepted = Vec::new();
+            for number in 0..100 {
+                sleep(10 * MILLISECOND).await;
+                match room.tell(Msg::Note(number)).await {
+                    Ok(()) => accepted.push(number),
+                    Err(ClusterTellError::Remote(RemoteTellError::Full(_))) => {}
+                    Err(error) => panic!("{error}"),
+                }
+            }
+            assert_eq!(room.ask(Msg::Locate).await, Err(AskError::Refused.into()));
+
+            sleep(20 * SECOND).await;
+            room.tell(Msg::Note(100)).await.unwrap();
+            accepted.push(100);
+            assert_eq!(room.ask(Msg::Locate).await, Ok(0));
+            accepted
+        });
+        assert_eq!(game.notes("a"), accepted);
+        assert!(accepted.len() < 20, "{accepted:?}");
+    }
+}
+
+#[test]
+fn refusing_key_handles_its_accepted_tells_in_a_stop() {
+    let mut game =
+        Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(1).overflow(Overflow::Refuse)));
+    let accepted = game.on(0, async |rooms| {
+        let room = rooms.of("a");
+        room.tell(Msg::Sleep(SECOND)).await.unwrap();
+        let mut accepted = 0;
+        while accepted < 50 && room.tell(Msg::Note(accepted)).await.is_ok() {
+            accepted += 1;
+        }
+        accepted
+    });
+    assert!(accepted > 2, "the burst must exceed the mailbox");
+
+    game.cluster.stop(0, Stop::TreeFirst);
+    assert_eq!(game.notes("a"), Vec::from_iter(0..accepted));
+}
+
+#[test]
+fn flood_of_a_fair_mailbox_does_not_refuse_other_senders() {
+    let mut game = Game::alone(|keyed| {
+        let is_note = |message: &Msg| matches!(message, Msg::Note(_));
+        keyed.mailbox(Mailbox::bounded(4).fair_by(is_note))
+    });
+    game.on(0, async |rooms| {
+        let room = rooms.of("a");
+        room.tell(Msg::Sleep(SECOND)).await.unwrap();
+        for number in 0..10 {
+            sleep(10 * MILLISECOND).await;
+            room.tell(Msg::Note(number)).await.unwrap();
+        }
+        assert_eq!(room.ask(Msg::Locate).await, Ok(0));
+    });
 }
 
 #[test]
