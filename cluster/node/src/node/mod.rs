@@ -301,8 +301,11 @@ impl Node {
         groups::drain::serve(&links, &directory);
 
         let has_joined = readiness.has_joined.subscribe();
+        let elections = Elections::new(system, &cluster, &agent, founds, has_joined);
+        elections.waivers.connect(&links);
+
         let inner = Arc::new(Inner {
-            elections: Elections::new(system, &cluster, &agent, founds, has_joined),
+            elections,
             readiness,
             system: system.clone(),
             cluster,

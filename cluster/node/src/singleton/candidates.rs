@@ -2,7 +2,8 @@
 //!
 //! A member lists its elections in its gossip record. Members up to release 0.1.5 do not, and they
 //! run a singleton if they are the oldest of all members. Such a member therefore counts as a
-//! candidate for every singleton, so that no younger member starts a second instance.
+//! candidate for every singleton, so that no younger member starts a second instance. The same applies
+//! to a member whose list is missing from its record, until it grants a [waiver](super::waivers).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -93,8 +94,8 @@ impl Candidacies {
                 if are_hidden && !were_hidden {
                     tracing::warn!(
                         singletons = count,
-                        "the gossip record of this node lacks its list of singletons, so it counts as \
-                         a candidate for all, and makes way for older candidates; shorten the \
+                        "the gossip record of this node lacks its list of singletons, so it makes \
+                         way for older candidates, and younger ones need a link to it; shorten the \
                          metadata, or use a newer wire version"
                     );
                 }
@@ -123,6 +124,15 @@ impl Candidacies {
     pub(super) fn runs(&self, singleton: u32) -> bool {
         let is_meant = |one: &Candidacy| one.singleton == singleton && one.is_running;
         self.all.borrow().values().any(is_meant)
+    }
+
+    /// Returns whether this node runs each singleton for which it is a candidate.
+    pub(super) fn running_by_singleton(&self) -> BTreeMap<u32, bool> {
+        let mut running = BTreeMap::new();
+        for candidacy in self.all.borrow().values() {
+            *running.entry(candidacy.singleton).or_default() |= candidacy.is_running;
+        }
+        running
     }
 
     /// Withdraws the candidacy of an election after a delay.

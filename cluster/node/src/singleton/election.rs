@@ -17,6 +17,7 @@ use super::options::SingletonOptions;
 use super::quorum_contact::{Part, QuorumContact};
 use super::reserve::Reserve;
 use super::vacancy::Vacancy;
+use super::waivers::{self, Waived, Waivers};
 use crate::agent::{AgentHandle, Events, wall_clock};
 use crate::membership::{Candidacy, DownReason, MemberInfo, NodeId, State};
 
@@ -69,6 +70,10 @@ pub struct SingletonElection {
     /// Whether the application was told to start, and has not yet reported that it has stopped.
     is_running: bool,
     candidacies: Candidacies,
+    waivers: Arc<Waivers>,
+    waiver_changes: waivers::Changes,
+    /// The waivers on which the last decision was based.
+    waived: Waived,
     vacancy: Vacancy,
     number: u64,
     /// The lease that the holder needs, if the singleton is exclusive.
@@ -104,6 +109,9 @@ impl SingletonElection {
             active_trees: None,
             is_running: false,
             candidacies: node.candidacies.clone(),
+            waivers: node.waivers.clone(),
+            waiver_changes: node.waivers.changes(),
+            waived: Waived::default(),
             number,
             claim,
         };
@@ -227,6 +235,13 @@ impl SingletonElection {
                 }
             }
             self.publish();
+
+            // Until that publication, another thread may have given this node's precedence away.
+            let begins = matches!(command, Some(SingletonCommand::Begin(_)));
+            if begins && self.waivers.of(self.hash) != self.waived {
+                self.stopped();
+                continue;
+            }
             self.vacancy
                 .observe(self.started.elapsed(), self.cause_of_vacancy());
             if command.is_some() {
@@ -268,6 +283,7 @@ impl SingletonElection {
                 Ok(()) = self.metadata.changed() => false,
                 Ok(()) = self.candidacies.are_visible.changed() => false,
                 Ok(()) = self.has_joined.changed() => false,
+                () = self.waiver_changes.next() => false,
                 () = self.contact.changed() => false,
                 () = sleep_until(due) => false,
                 () = claim_changed => false,
@@ -430,7 +446,33 @@ impl SingletonElection {
         if self.is_sole_candidate {
             return Participation::Absent;
         }
-        Participation::of(&member.record, self.hash)
+        // Its record may not show a term that it has begun since it got the waiver.
+        if self.waived.to.contains(&member.id) {
+            return Participation::Running;
+        }
+        match Participation::of(&member.record, self.hash) {
+            Participation::Unknown if self.waived.by.contains(&member.id) => Participation::Absent,
+            published => published,
+        }
+    }
+
+    /// Requests the return of this node's waivers, and a waiver from the `oldest` candidate if that
+    /// counts as one only because it publishes no candidacies.
+    fn request_precedence(&self, me: &NodeId, oldest: Option<&NodeId>) {
+        let member_if_up = |id: &NodeId| {
+            let member = self.agent.member(id.name.as_str());
+            member.filter(|member| member.id == *id && !member.state.is_down())
+        };
+        let elder = oldest.filter(|oldest| age(oldest) < age(me));
+        let elder = elder.and_then(member_if_up);
+        let hidden = elder.filter(|elder| self.participation(elder) == Participation::Unknown);
+
+        let needed = self.waived.to.iter().filter_map(member_if_up).chain(hidden);
+        let needed = needed
+            .filter(|_| self.is_candidate())
+            .map(|member| member.id);
+        self.waivers
+            .request(self.number, self.hash, needed.collect());
     }
 
     /// Returns whether this node has joined. After a rejoin, the new boot must also find a member.
@@ -542,9 +584,11 @@ impl SingletonElection {
         self.events.skip_waiting();
         let me = self.agent.id();
         let state = self.agent.state();
+        self.waived = self.waivers.of(self.hash);
+        let Line { host, heir, oldest } = self.line();
+        self.request_precedence(&me, oldest.as_ref());
 
         // The oldest candidate of an exclusive singleton requests the lease even if it is held.
-        let Line { host, heir, oldest } = self.line();
         let is_host = host.as_ref() == Some(&me);
         let may_ask = self.claim.is_some() && oldest.as_ref() == Some(&me);
         let is_my_turn = is_host || may_ask || self.machine.stands_in();
@@ -653,6 +697,8 @@ impl SingletonElection {
 impl Drop for SingletonElection {
     fn drop(&mut self) {
         self.set_running(false);
+        self.waivers.request(self.number, self.hash, Vec::new());
+
         // Killed work may still be ending, and a child that is restarted should keep its singleton.
         let margin = self.machine.config().margin;
         self.candidacies.withdraw_after(self.number, margin);

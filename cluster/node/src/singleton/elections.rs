@@ -11,6 +11,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::System;
 
 use super::candidates::{Candidacies, Participation};
+use super::waivers::Waivers;
 use crate::agent::AgentHandle;
 use crate::membership::{Candidacy, NodeId};
 
@@ -28,6 +29,7 @@ pub(crate) struct Elections {
     pub(super) has_joined: watch::Receiver<bool>,
     pub(super) leaves: watch::Sender<Leaves>,
     pub(super) candidacies: Candidacies,
+    pub(crate) waivers: Arc<Waivers>,
     /// Work that the application stops, and releases of leases.
     pub(super) active_work: Arc<ActiveWork>,
     /// Supervision trees, whose children have their own shutdown timeouts.
@@ -45,6 +47,7 @@ impl Elections {
         founds: bool,
         has_joined: watch::Receiver<bool>,
     ) -> Self {
+        let candidacies = Candidacies::publish(agent.clone());
         Self {
             system: system.clone(),
             cluster: cluster.to_owned(),
@@ -52,7 +55,8 @@ impl Elections {
             founds,
             has_joined,
             leaves: watch::Sender::default(),
-            candidacies: Candidacies::publish(agent.clone()),
+            waivers: Waivers::new(agent.clone(), candidacies.clone()),
+            candidacies,
             active_work: Arc::default(),
             active_trees: Arc::default(),
             created: AtomicU64::new(0),

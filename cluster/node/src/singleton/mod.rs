@@ -68,6 +68,7 @@ mod options;
 mod quorum_contact;
 mod reserve;
 mod vacancy;
+mod waivers;
 
 pub(crate) use self::candidates::may_hide_singletons;
 pub use election::SingletonElection;

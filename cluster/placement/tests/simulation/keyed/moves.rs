@@ -399,6 +399,23 @@ fn keys_spread_and_fail_over_from_an_older_node_without_candidacies() {
 }
 
 #[test]
+fn keys_move_when_an_older_node_without_candidacies_stops_its_host() {
+    let mut game = Game::new(3);
+    game.cluster.publishes_candidacies = false;
+    for machine in 0..3 {
+        game.start(machine);
+        game.cluster.run_for(SECOND);
+    }
+    game.until_balanced(3);
+    assert!(game.locate_all(1, 100).contains(&0));
+
+    game.cluster.on(0, async |program| {
+        program.tree.terminate_child(ROOMS).await.unwrap();
+    });
+    assert!(!game.locate_all(1, 100).contains(&0));
+}
+
+#[test]
 fn host_that_has_lost_its_role_gives_up_its_buckets() {
     let mut game = Game::new(2);
     game.configure = |keyed| {
