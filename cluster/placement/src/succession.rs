@@ -14,6 +14,7 @@ use treewarden_cluster::{
     membership::{Candidacy, MemberInfo, State},
     singleton::SingletonElection,
 };
+use treewarden_supervisor::TaskContext;
 
 /// Its effect lasts until this node has another election with the same name.
 pub(crate) struct Succession {
@@ -21,12 +22,18 @@ pub(crate) struct Succession {
 }
 
 impl Succession {
-    pub(crate) fn follow(node: &Arc<Node>, election: &SingletonElection) -> Self {
-        Self::of_name(node, election.name(), election.role())
+    /// Follows the election that the task `cx` runs. If that task is killed, or is stopped in its
+    /// backoff, this node steps down without a call.
+    pub(crate) fn follow(node: &Arc<Node>, election: &SingletonElection, cx: &TaskContext) -> Self {
+        Self::new(node, election.name(), election.role(), cx.stopped_flag())
     }
 
     /// Like [`follow`](Self::follow), for a node that has no election at the moment.
     pub(crate) fn of_name(node: &Arc<Node>, name: &str, role: Option<&str>) -> Self {
+        Self::new(node, name, role, Arc::default())
+    }
+
+    fn new(node: &Arc<Node>, name: &str, role: Option<&str>, is_stopped: Arc<AtomicBool>) -> Self {
         let is_stopping = Arc::new(AtomicBool::new(false));
         let singleton = Candidacy::hash(name);
         let role = role.map(str::to_owned);
@@ -37,7 +44,9 @@ impl Succession {
         let is_deserted = move || {
             let is_successor = |member| is_candidate(member, singleton, role.as_ref());
             weak.upgrade().is_some_and(|node| {
-                let steps_down = for_hint.load(Ordering::Relaxed) || node.is_leaving();
+                let steps_down = for_hint.load(Ordering::Relaxed)
+                    || is_stopped.load(Ordering::Relaxed)
+                    || node.is_leaving();
                 steps_down && !node.members().into_iter().any(is_successor)
             })
         };

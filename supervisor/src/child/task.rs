@@ -19,7 +19,7 @@ use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::{Life, Observer, RestartGroup, thread_of};
 use treewarden_runtime::plumbing::log_drop_panic;
-use treewarden_runtime::{Dispatcher, ExitReason, Failure, Panic, System};
+use treewarden_runtime::{AddressState, Dispatcher, ExitReason, Failure, Panic, System};
 
 use super::command::{ChildCommand, CommandSender};
 use super::incarnation::{Turns, is_killed};
@@ -55,6 +55,7 @@ pub struct TaskContext {
     readiness: Arc<ContextReadiness>,
     child: ChildContext,
     last_exit: Option<ExitReason>,
+    is_stopped: Arc<AtomicBool>,
     /// The parent of all cancellation tokens of this incarnation, created on first use.
     #[cfg(feature = "cancellation")]
     pub(crate) token: Arc<std::sync::OnceLock<tokio_util::sync::CancellationToken>>,
@@ -135,6 +136,14 @@ impl TaskContext {
     pub fn last_exit(&self) -> Option<&ExitReason> {
         self.last_exit.as_ref()
     }
+
+    /// Returns a flag that is set while the child has no incarnation and no restart is due. Unlike
+    /// [`cancelled`](Self::cancelled), it also shows a stop during the backoff after a failure.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn stopped_flag(&self) -> Arc<AtomicBool> {
+        self.is_stopped.clone()
+    }
 }
 
 /// A receiver of a task's stop command. See [`TaskContext::stop_receiver`].
@@ -211,6 +220,8 @@ pub(crate) struct TaskKind {
     latest: Weak<Readiness>,
     turns: Turns,
     last_exit: Arc<Mutex<Option<ExitReason>>>,
+    /// See [`TaskContext::stopped_flag`].
+    is_stopped: Arc<AtomicBool>,
 }
 
 impl TaskKind {
@@ -224,6 +235,7 @@ impl TaskKind {
             latest: Weak::new(),
             turns: Turns::default(),
             last_exit: Arc::default(),
+            is_stopped: Arc::default(),
         }
     }
 
@@ -251,6 +263,7 @@ impl ChildKind for TaskKind {
     }
 
     fn start(&mut self, incarnation: u64) {
+        self.is_stopped.store(false, Ordering::Relaxed);
         let runtime = match self.child.system.runtime(&self.child.options.dispatcher) {
             Ok(runtime) => runtime,
             Err(error) => {
@@ -281,6 +294,7 @@ impl ChildKind for TaskKind {
             readiness: Arc::new(ContextReadiness(readiness.clone())),
             child: self.child.clone(),
             last_exit: None,
+            is_stopped: self.is_stopped.clone(),
             #[cfg(feature = "cancellation")]
             token: Arc::default(),
         };
@@ -329,6 +343,15 @@ impl ChildKind for TaskKind {
 
     fn stop(&mut self) {
         self.commands.send(ChildCommand::Stop);
+    }
+
+    fn mark(&mut self, state: AddressState) {
+        let is_stopped = state == AddressState::Stopped;
+        self.is_stopped.store(is_stopped, Ordering::Relaxed);
+    }
+
+    fn retire(&mut self) {
+        self.is_stopped.store(true, Ordering::Relaxed);
     }
 
     fn release(&mut self) {

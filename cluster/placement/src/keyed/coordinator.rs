@@ -35,7 +35,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
     let mut election = node.singleton_of_tree(&settings.name, settings.config.clone().into());
     // Each host runs a coordinator, and stops it first. Its candidates are therefore the hosts that
     // can take buckets.
-    let succession = Succession::follow(node, &election);
+    let succession = Succession::follow(node, &election, &cx);
     let mut planner = Planner::new(settings.config.margin, settings.move_interval);
     let mut events = node.events();
     let mut term: Option<Term> = None;

@@ -43,9 +43,6 @@ use crate::succession::Succession;
 /// degraded on each node whose start fails or hangs. This child fails to start if this node already
 /// runs a singleton with its name, unless it is exclusive.
 ///
-/// This child does not notice a stop during its backoff. Calls to the singleton's name then wait until
-/// their timeout, and a failed start is reported until the child is deleted or another node takes over.
-///
 /// An actor of the tree can [register](ClusterGroups::register) a cluster-wide name when it starts.
 /// That succeeds even if the entry of its predecessor is still visible.
 ///
@@ -146,7 +143,7 @@ fn tree_child(
             let _declaration = owner.presence().map(TreePresence::declare).transpose()?;
 
             let election = node.singleton_of_tree(&name, config);
-            let succession = Succession::follow(&node, &election);
+            let succession = Succession::follow(&node, &election, &cx);
             serve(
                 cx,
                 election,
@@ -286,7 +283,7 @@ async fn serve(
                     tracing::info!(singleton = election.name(), epoch = term.epoch, "this node now runs the singleton");
                     held.set(true);
                     if let Some(presence) = owner.presence() {
-                        presence.begin_start();
+                        presence.begin_start(&cx);
                     }
 
                     // Each term gets a new flag, because the previous term may have set its own.

@@ -6,19 +6,20 @@
 use std::{
     convert::Infallible,
     sync::{
-        Arc, OnceLock,
+        Arc, Mutex, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
 };
 
 use tokio::sync::oneshot;
-use treewarden_base::task;
+use treewarden_base::{sync::MutexExt, task};
 use treewarden_cluster::{
     Node,
     membership::{Candidacy, MemberInfo},
     singleton::SingletonOptions,
 };
 use treewarden_runtime::Failure;
+use treewarden_supervisor::TaskContext;
 
 use super::presence::Presence;
 
@@ -26,10 +27,14 @@ use super::presence::Presence;
 pub(super) struct TreePresence {
     presence: Presence,
     is_exclusive: bool,
-    /// Whether the start of the newest tree is unfinished or has failed.
-    is_start_pending: Arc<AtomicBool>,
+    pending_start: Arc<Mutex<Option<PendingStart>>>,
     /// Dropping it ends the task.
     reporter: OnceLock<oneshot::Sender<Infallible>>,
+}
+
+/// A start of the newest tree that is unfinished or has failed.
+struct PendingStart {
+    is_child_stopped: Arc<AtomicBool>,
 }
 
 impl TreePresence {
@@ -42,7 +47,7 @@ impl TreePresence {
                 starts: Arc::default(),
             },
             is_exclusive: options.is_exclusive(),
-            is_start_pending: Arc::default(),
+            pending_start: Arc::default(),
             reporter: OnceLock::new(),
         }
     }
@@ -54,30 +59,34 @@ impl TreePresence {
     }
 
     /// Records that the tree of a term begins to start.
-    pub(super) fn begin_start(&self) {
-        self.is_start_pending.store(true, Ordering::Relaxed);
+    pub(super) fn begin_start(&self, cx: &TaskContext) {
+        let is_child_stopped = cx.stopped_flag();
+        *self.pending_start.locked() = Some(PendingStart { is_child_stopped });
         self.reporter.get_or_init(|| self.spawn_reporter());
         self.presence.starts.notify_one();
     }
 
     /// Records that the tree has started, or is no longer meant to run on this node.
     pub(super) fn end_start(&self) {
-        self.is_start_pending.store(false, Ordering::Relaxed);
+        *self.pending_start.locked() = None;
     }
 
     pub(super) fn is_start_pending(&self) -> bool {
-        self.is_start_pending.load(Ordering::Relaxed)
+        self.pending_start.locked().is_some()
     }
 
     fn spawn_reporter(&self) -> oneshot::Sender<Infallible> {
         let (reporter, dropped) = oneshot::channel();
         let presence = self.presence.clone();
-        let is_start_pending = self.is_start_pending.clone();
+        let pending_start = self.pending_start.clone();
 
         task::detach(async move {
             let reason = "the tree of the singleton does not start";
-            let is_settled =
-                || !is_start_pending.load(Ordering::Relaxed) || may_run_elsewhere(&presence);
+            let is_given_up = |start: &PendingStart| start.is_child_stopped.load(Ordering::Relaxed);
+            let is_settled = || {
+                let has_ended = pending_start.locked().as_ref().is_none_or(is_given_up);
+                has_ended || may_run_elsewhere(&presence)
+            };
             tokio::select! {
                 biased;
                 _ = dropped => {}

@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::Notify;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use treewarden_base::sync::MutexExt;
+use treewarden_cluster::remote::RemoteAskError;
 use treewarden_cluster::singleton::{SingletonConfig, SingletonOptions};
 use treewarden_placement::singleton;
 use treewarden_runtime::{EventSink, Failure, SystemEvent};
@@ -14,7 +15,7 @@ use treewarden_supervisor::{Child, Restart, Supervisor};
 use treewarden_test_support::lease_server::Server;
 
 use super::cluster::{Cluster, Kind, SECOND};
-use super::program::{LEADER, Program};
+use super::program::{LEADER, Program, WhichTerm};
 
 /// Starts candidates, on all of which the singleton's actor fails to start.
 fn failing_candidates(count: usize) -> Cluster {
@@ -99,6 +100,61 @@ fn report_of_a_failing_tree_ends_with_its_child() {
         cluster.run_for(2 * SECOND);
         assert!(!is_reported(&cluster, 0), "deleted: {is_deleted}");
     }
+}
+
+#[test]
+fn stop_in_the_backoff_ends_the_report_and_the_wait_of_calls() {
+    for stops_the_tree in [false, true] {
+        let mut cluster = failing_candidates(1);
+        cluster.run_for(45 * SECOND);
+        assert!(is_reported(&cluster, 0));
+
+        cluster.on(0, async move |program| {
+            // A call waits for as long as a restart is due.
+            let leader = program.node.groups().named::<WhichTerm>(LEADER);
+            let answer = leader.ask(WhichTerm).timeout(SECOND);
+            let began = Instant::now();
+            assert!(answer.await.is_err());
+            assert!(began.elapsed() >= SECOND);
+
+            if stops_the_tree {
+                program.tree.shutdown().await;
+            } else {
+                program.tree.terminate_child(LEADER).await.unwrap();
+            }
+            let began = Instant::now();
+            let answer = leader.ask(WhichTerm).await;
+            assert!(matches!(answer, Err(RemoteAskError::NoReceiver { .. })));
+            assert!(began.elapsed() < SECOND);
+        });
+        cluster.run_for(2 * SECOND);
+        assert!(!is_reported(&cluster, 0));
+    }
+}
+
+#[test]
+fn stopping_sibling_does_not_wait_for_a_child_in_its_backoff() {
+    let mut cluster = one_node();
+    cluster.journal.failing.locked().push(0);
+    cluster.on(0, async |program| {
+        let leader = program.node.groups().named::<WhichTerm>(LEADER);
+        let caller = Child::task("caller", move |cx| {
+            let leader = leader.clone();
+            async move {
+                cx.ready();
+                cx.cancelled().await;
+                assert!(leader.ask(WhichTerm).await.is_err());
+                Ok::<_, Failure>(())
+            }
+        });
+        program.tree.start_child(caller).await.unwrap();
+        program.clone().add_singleton().await;
+        sleep(45 * SECOND).await;
+
+        let began = Instant::now();
+        program.tree.shutdown().await;
+        assert!(began.elapsed() < SECOND);
+    });
 }
 
 /// The types of the singleton events of one node.
