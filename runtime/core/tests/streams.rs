@@ -241,19 +241,93 @@ async fn drain_after_a_detach_handles_the_item_that_waits_for_capacity() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn drain_closes_the_mailbox_at_once_for_an_attached_stream() {
-    let log = Log::default();
-    let (pool, attachment, gate) = attached_and_waiting(Mailbox::bounded(2), &log).await;
-    pool.drain();
-    assert!(matches!(
-        pool.try_tell(Msg::End),
-        Err(TellError::Stopped(_))
-    ));
+async fn drain_closes_the_mailbox_at_once_and_handles_the_waiting_item() {
+    let weighed = Mailbox::default().weigh(2, |_: &Msg| 1);
+    for mailbox in [Mailbox::bounded(2), weighed] {
+        for detaches in [false, true] {
+            let log = Log::default();
+            let (pool, attachment, gate) = attached_and_waiting(mailbox.clone(), &log).await;
+            pool.drain();
+            let refused = pool.try_tell(Msg::End);
+            assert!(matches!(refused, Err(TellError::Stopped(_))));
 
-    attachment.detach();
+            if detaches {
+                attachment.detach();
+            }
+            gate.notify_one();
+            crate::common::soon(pool.closed()).await;
+            assert_eq!(taken(&log), "1 2 3", "{mailbox:?}, {detaches}");
+            assert_eq!(pool.system().dead_letters().total(), 0);
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_handles_the_end_that_waits_for_its_items() {
+    let log = Log::default();
+    let fair = Mailbox::default().fair_by(|_: &Msg| ());
+    let (pool, _, gate) = attached_and_waiting(fair, &log).await;
+    pool.drain();
     gate.notify_one();
     crate::common::soon(pool.closed()).await;
-    assert_eq!(taken(&log), "1 2");
+    assert_eq!(taken(&log), "1 2 3 end");
+}
+
+#[tokio::test(start_paused = true)]
+async fn draining_actor_drops_its_stream_without_another_read() {
+    let log = Log::default();
+    let pool = System::new("test").spawn(Pool::new(&log));
+    let (items, receiver) = mpsc::channel(1);
+    let gate = Arc::new(Notify::new());
+    pool.tell(attach(of_receiver(receiver))).await.unwrap();
+    pool.tell(Msg::Wait(gate.clone())).await.unwrap();
+    settle().await;
+
+    pool.drain();
+    items.send(1).await.unwrap();
+    crate::common::soon(items.closed()).await;
+    gate.notify_one();
+    crate::common::soon(pool.closed()).await;
+    assert_eq!(taken(&log), "");
+    assert_eq!(pool.system().dead_letters().total(), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn drain_that_is_cut_short_counts_the_waiting_item() {
+    for has_settled in [false, true] {
+        let log = Log::default();
+        let (pool, _, _gate) = attached_and_waiting(Mailbox::bounded(2), &log).await;
+        pool.drain();
+        if has_settled {
+            settle().await;
+        }
+        pool.kill();
+        settle().await;
+        assert_eq!(pool.system().dead_letters().total(), 3);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn drain_at_any_moment_handles_each_item_that_was_read() {
+    for round in 0..300 {
+        let log = Log::default();
+        let options = SpawnOptions::new().mailbox(Mailbox::bounded(1 + round % 4));
+        let pool = System::new("test").spawn_with(options, Pool::new(&log));
+        let pool = pool.unwrap();
+        let read = Arc::new(AtomicU64::new(0));
+        let counted = Counted {
+            taken: read.clone(),
+        };
+        pool.tell(attach(counted)).await.unwrap();
+        while read.load(Ordering::SeqCst) < round as u64 % 10 {
+            tokio::task::yield_now().await;
+        }
+
+        pool.drain();
+        crate::common::soon(pool.closed()).await;
+        let expected = (0..read.load(Ordering::SeqCst)).map(|n| n.to_string());
+        assert_eq!(taken(&log), Vec::from_iter(expected).join(" "));
+    }
 }
 
 #[tokio::test(start_paused = true)]

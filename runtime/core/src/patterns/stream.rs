@@ -8,21 +8,19 @@ use std::fmt;
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::Arc;
 use std::task::{Context as TaskContext, Poll};
 
 use futures_core::Stream;
 use futures_sink::Sink;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::coop::consume_budget;
-use treewarden_base::sync::MutexExt;
 
 use crate::actor::Actor;
 use crate::actor::cell::poll_budget::YieldNow;
-use crate::actor::cell::stream_gate::{StreamGate, Unhandled};
+use crate::actor::cell::stream_gate::{LateFate, StreamGate, Unhandled};
 use crate::actor::context::Context;
-use crate::actor::intake::Intake;
-use crate::actor::reference::ActorRef;
+use crate::actor::reference::{ActorRef, AddressState};
 use crate::actor::tasks::owned::OwnedTask;
 use crate::actor::tell::{OwnedTell, Tell};
 use crate::base::dead_letter_reason::DeadLetterReason;
@@ -37,10 +35,11 @@ impl<A: Actor> Context<A> {
     /// `None` at the end of the stream; it must not block. If it panics, this actor fails.
     ///
     /// A full mailbox applies backpressure to the stream if its overflow policy lets senders wait.
-    /// Under another policy, an item that does not fit becomes a dead letter, as does an item for
-    /// an actor that is draining, stopped or gone. To lose no item that was already read,
-    /// [detach](Attachment::detach) the stream before a drain. The message for the end needs no
-    /// capacity, is never shed, and comes after the items.
+    /// Under another policy, an item that does not fit becomes a dead letter. The message for the end
+    /// needs no capacity, is never shed, and comes after the items.
+    ///
+    /// A [drain](ActorRef::drain) stops the reading, without a message for the end. The actor handles
+    /// all items that were already read, including one that waits for capacity.
     ///
     /// The stream is dropped when the incarnation ends; what it has put into the mailbox by then is
     /// not handled by the next one. An actor that is recycled first stops reading its streams, as
@@ -109,13 +108,6 @@ impl<A: Actor> Context<A> {
         let mut stream = Contained::new(Box::pin(stream), owner.clone());
         let mut message = Contained::new(message, owner);
 
-        let myself = self.myself();
-        let hold = Arc::new(Mutex::new(DrainHold {
-            attach_intake: Box::new(move || Intake::attach(&myself)),
-            intake: None,
-        }));
-        let drain_hold = Arc::downgrade(&hold);
-
         let gate = self.cell.core.make_stream_gate(&|| {
             let cell = Arc::downgrade(&self.cell);
             Arc::new(StreamGate::new(Box::new(move || {
@@ -126,14 +118,9 @@ impl<A: Actor> Context<A> {
         });
 
         let attached = OwnedTask::spawn(&self.cell, |attached| async move {
-            // This is dropped after the flow, whose destructor queues the waiting item.
-            let _hold = hold;
             flow(&to, stream.as_mut(), &mut *message, &attached, &gate).await;
         });
-        Attachment {
-            attached,
-            drain_hold,
-        }
+        Attachment { attached }
     }
 }
 
@@ -141,25 +128,12 @@ impl<A: Actor> Context<A> {
 #[derive(Clone)]
 pub struct Attachment {
     attached: Arc<OwnedTask>,
-    drain_hold: Weak<Mutex<DrainHold>>,
-}
-
-/// Keeps a drain from closing the mailbox, from a detach until the stream's task has dropped this.
-struct DrainHold {
-    attach_intake: Box<dyn Fn() -> Intake + Send>,
-    intake: Option<Intake>,
 }
 
 impl Attachment {
     /// Drops the stream, and sends no message for its end. The items that were already read are
-    /// still handled, including one that waits for capacity. A drain that follows this call keeps
-    /// the mailbox open until that item is in it.
+    /// still handled, including one that waits for capacity.
     pub fn detach(&self) {
-        // The abort is only a request, so the task queues its item after this call has returned.
-        if let Some(hold) = self.drain_hold.upgrade() {
-            let hold = &mut *hold.locked();
-            hold.intake.get_or_insert_with(&hold.attach_intake);
-        }
         self.attached.abort();
     }
 
@@ -223,7 +197,7 @@ async fn flow<M, S>(
 
         // The mailbox runs the user's functions for a key and a weight.
         let told = {
-            let mut telling = pin!(tell_item(to, message, &reservation));
+            let mut telling = pin!(tell_item(to, message, &reservation, gate));
             poll_fn(|cx| match panics::contain(|| telling.as_mut().poll(cx)) {
                 Ok(polled) => polled.map(Ok),
                 Err(panic) => Poll::Ready(Err(panic)),
@@ -238,11 +212,13 @@ async fn flow<M, S>(
             }
         };
 
-        // A full mailbox loses one item. A stopped actor ends the stream.
-        if let Err(error) = told
-            && discard(to, error) != DeadLetterReason::DroppedNewest
-        {
-            return;
+        // A closed mailbox ends the stream. A full one loses one item.
+        match told {
+            Ok(()) => {}
+            Err(TellError::Stopped(late) | TellError::Gone(late)) => {
+                return push_beyond_capacity(to, late, reservation, gate);
+            }
+            Err(TellError::Full(unsent) | TellError::TooHeavy(unsent)) => discard(to, unsent),
         }
     };
 
@@ -256,7 +232,7 @@ async fn flow<M, S>(
         _unhandled: unhandled,
         _on_drop: None,
     });
-    push_beyond_capacity(to, end, reservation);
+    push_beyond_capacity(to, end, reservation, gate);
 }
 
 /// The result of reading a stream.
@@ -266,7 +242,8 @@ struct Read<T> {
     unhandled: Unhandled,
 }
 
-/// Reads the next item, or returns `None` if the gate is closed. A stream that panics has ended.
+/// Reads the next item, or returns `None` if the gate or the mailbox is closed. A stream that panics
+/// has ended.
 fn next_item<'a, M: Send + 'static, S: Stream>(
     mut stream: Pin<&'a mut S>,
     to: &'a ActorRef<M>,
@@ -276,6 +253,10 @@ fn next_item<'a, M: Send + 'static, S: Stream>(
         let Some(unhandled) = gate.enter() else {
             return Poll::Ready(None);
         };
+        if to.cell.queue.is_closed() {
+            return Poll::Ready(None);
+        }
+
         let polled = panics::contain(|| stream.as_mut().poll_next(cx)).unwrap_or_else(|_| {
             tracing::error!(path = %to.path(), "a stream attached to this actor panicked; it has ended");
             Poll::Ready(None)
@@ -285,7 +266,7 @@ fn next_item<'a, M: Send + 'static, S: Stream>(
 }
 
 /// The reservation of an item, or of the end of a stream. It ties the message to its incarnation,
-/// so that a renewal waits for it, and the successor of any other exit discards it.
+/// so that a renewal or a drain waits for it, and the successor of any other exit discards it.
 struct Item {
     incarnation: u64,
     _unhandled: Unhandled,
@@ -314,10 +295,12 @@ async fn tell_item<M: Send + 'static>(
     to: &ActorRef<M>,
     message: M,
     reservation: &Arc<dyn Reservation>,
+    gate: &StreamGate,
 ) -> Result<(), TellError<M>> {
     struct Guard<'a, M: Send + 'static> {
         to: &'a ActorRef<M>,
         reservation: &'a Arc<dyn Reservation>,
+        gate: &'a StreamGate,
         tell: Option<Tell<'a, M>>,
     }
 
@@ -326,10 +309,10 @@ async fn tell_item<M: Send + 'static>(
             // A tell that has been rejected may yield before it returns its error.
             let is_waiting = self.tell.as_ref().is_some_and(Tell::is_waiting);
             match self.tell.take().and_then(Tell::cancel) {
-                Some(unsent) if is_waiting => {
-                    push_beyond_capacity(self.to, unsent, self.reservation.clone());
+                Some(unsent) if is_waiting || self.to.cell.queue.is_closed() => {
+                    push_beyond_capacity(self.to, unsent, self.reservation.clone(), self.gate);
                 }
-                Some(unsent) => _ = discard(self.to, TellError::Full(unsent)),
+                Some(unsent) => discard(self.to, unsent),
                 None => {}
             }
         }
@@ -338,34 +321,38 @@ async fn tell_item<M: Send + 'static>(
     let mut guard = Guard {
         to,
         reservation,
+        gate,
         tell: None,
     };
     let tell = to.tell_with(message, context_of(reservation.clone()));
     guard.tell.insert(tell).await
 }
 
-/// Queues the last message of a stream, which no overflow policy may refuse, displace or shed.
+/// Queues the last message of a stream, which no overflow policy may refuse, displace or shed. If a
+/// drain has closed the mailbox, the message reaches the actor like the result of a task.
 fn push_beyond_capacity<M: Send + 'static>(
     to: &ActorRef<M>,
     message: M,
     reservation: Arc<dyn Reservation>,
+    gate: &StreamGate,
 ) {
     let envelope = Envelope::with(message, context_of(reservation));
-    if let Err(envelope) = to.cell.queue.force_push(envelope) {
-        discard(to, to.cell.tell_error(Rejected::Closed(envelope)));
-    }
+    let Err(envelope) = to.cell.queue.force_push(envelope) else {
+        return;
+    };
+
+    let cell = to.cell.clone();
+    gate.keep_late(Box::new(move |fate| match (fate, cell.core.state()) {
+        (LateFate::Deliver, _) => cell.replay(envelope),
+        (LateFate::Discard, AddressState::Gone) => cell.discard(envelope, DeadLetterReason::Gone),
+        (LateFate::Discard, _) => cell.discard(envelope, DeadLetterReason::Stopped),
+    }));
 }
 
-/// Makes a dead letter of a rejected message, which has no sender to return to.
-fn discard<M: Send + 'static>(to: &ActorRef<M>, error: TellError<M>) -> DeadLetterReason {
-    let reason = match error {
-        TellError::Full(_) | TellError::TooHeavy(_) => DeadLetterReason::DroppedNewest,
-        TellError::Stopped(_) => DeadLetterReason::Stopped,
-        TellError::Gone(_) => DeadLetterReason::Gone,
-    };
-    to.cell
-        .discard(Envelope::bare(error.into_message()), reason);
-    reason
+/// Makes a dead letter of an item that does not fit, because it has no sender to return to.
+fn discard<M: Send + 'static>(to: &ActorRef<M>, item: M) {
+    let reason = DeadLetterReason::DroppedNewest;
+    to.cell.discard(Envelope::bare(item), reason);
 }
 
 /// The receiving end of a tokio channel as a stream. Dropping it closes the channel.

@@ -85,7 +85,7 @@ struct ColderState {
     /// It exists if the current incarnation has attached a stream.
     stream_gate: Option<Arc<StreamGate>>,
     /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor,
-    /// for each subscription to a cluster topic, and for each stream that is being detached.
+    /// and for each subscription to a cluster topic.
     intakes: Vec<Arc<intake::Signal>>,
     /// When the run loop last parked, and how many messages it had taken by then.
     idle: Option<(Instant, u64)>,
@@ -403,20 +403,21 @@ impl Core {
 
         // If the box exists, even an orderly exit is stored there, because `last_exit` reads the
         // box before the marks.
-        let (timers, resources) = {
+        let (timers, stream_gate, resources) = {
             let mut cold = cold.unwrap_or_else(|| self.make_cold());
             cold.last_exit = Some(LastExit {
                 incarnation,
                 reason,
                 told: false,
             });
+            let mut stream_gate = None;
             let resources = cold.colder.as_mut().map(|colder| {
                 // Idleness is only tracked for timers, which end with the incarnation.
                 colder.idle = None;
-                colder.stream_gate = None;
+                stream_gate = colder.stream_gate.take();
                 std::mem::take(&mut colder.resources)
             });
-            (cold.timers.take(), resources)
+            (cold.timers.take(), stream_gate, resources)
         };
         self.marks
             .fetch_and(!mark::IDLENESS_WATCHED, Ordering::SeqCst);
@@ -424,6 +425,9 @@ impl Core {
         // The resources end outside the lock, because they may unregister themselves.
         if let Some(timers) = timers {
             timers.end();
+        }
+        if let Some(gate) = stream_gate {
+            gate.end();
         }
         for (_, resource) in resources.into_iter().flatten() {
             resource.end();
@@ -481,6 +485,14 @@ impl Core {
 
     pub(super) fn stream_gate(&self) -> Option<Arc<StreamGate>> {
         self.cold()?.colder.as_ref()?.stream_gate.clone()
+    }
+
+    /// Ends the streams for a drain, and returns whether all of their items have been handled.
+    pub(super) fn drain_streams(&self) -> bool {
+        match self.stream_gate() {
+            Some(gate) => gate.drain(),
+            None => true,
+        }
     }
 
     /// Returns the task set in order to start a task, creating the set if necessary.

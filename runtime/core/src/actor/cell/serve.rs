@@ -224,12 +224,13 @@ fn take_next<A: Actor, W: Watch>(
     }
 }
 
-/// Returns whether the queue is empty, and no intake or running task can add to it.
+/// Returns whether the queue is empty, and no intake, stream or running task can add to it.
 #[cold]
 fn is_drained<M>(cell: &Cell<M>) -> bool {
     // `REPLAY` is read last, because a task delivers its result just before it stops counting.
     !cell.core.is_drain_held()
         && cell.queue.is_empty()
+        && cell.core.drain_streams()
         && cell.core.running_tasks().is_none()
         && cell.core.commands() & command::REPLAY == 0
 }

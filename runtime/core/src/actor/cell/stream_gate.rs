@@ -1,4 +1,5 @@
-//! [`StreamGate`], with which a [renewal](super::renewal) stops the reading of attached streams.
+//! [`StreamGate`], with which a [renewal](super::renewal) or a drain stops the reading of attached
+//! streams, and waits for the items that have been read.
 
 use std::sync::{Arc, Mutex};
 
@@ -17,6 +18,16 @@ struct State {
     phase: Phase,
     /// The number of [`Unhandled`] guards.
     unhandled: usize,
+    late: Vec<LateItem>,
+}
+
+/// An item that was read before a drain closed the mailbox, but was not queued by then.
+pub(crate) type LateItem = Box<dyn FnOnce(LateFate) + Send>;
+
+/// What happens to a [`LateItem`].
+pub(crate) enum LateFate {
+    Deliver,
+    Discard,
 }
 
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -26,8 +37,10 @@ enum Phase {
     /// No read begins, as under backpressure. A pending read continues, because it may hold a lock
     /// that a handler needs.
     Held,
-    /// The message loop has ended, so no stream is polled again.
+    /// The message loop is ending, so no stream is polled again.
     Closed,
+    /// The incarnation has exited.
+    Ended,
 }
 
 impl StreamGate {
@@ -53,7 +66,7 @@ impl StreamGate {
     /// Counts the item that one poll of a stream may return. Returns `None` if the gate is closed.
     pub(crate) fn enter(self: &Arc<Self>) -> Option<Unhandled> {
         let mut state = self.state.locked();
-        if state.phase == Phase::Closed {
+        if matches!(state.phase, Phase::Closed | Phase::Ended) {
             return None;
         }
         state.unhandled += 1;
@@ -66,6 +79,46 @@ impl StreamGate {
         let is_empty = state.unhandled == 0;
         state.phase = if is_empty { Phase::Closed } else { Phase::Held };
         is_empty
+    }
+
+    /// Keeps an item until the drain has emptied the mailbox, so that it follows the earlier items.
+    pub(crate) fn keep_late(&self, item: LateItem) {
+        let mut state = self.state.locked();
+        if state.phase == Phase::Ended {
+            drop(state);
+            return item(LateFate::Discard);
+        }
+        state.late.push(item);
+        drop(state);
+        (self.wake_run_loop)();
+    }
+
+    /// Closes the gate and delivers the late items, once a drain has emptied the mailbox. Returns
+    /// whether no item is unhandled.
+    pub(super) fn drain(&self) -> bool {
+        for item in self.shut(Phase::Closed) {
+            item(LateFate::Deliver);
+        }
+        !self.has_unhandled()
+    }
+
+    /// Discards the late items of an incarnation that has exited, including any that arrive later.
+    pub(super) fn end(&self) {
+        for item in self.shut(Phase::Ended) {
+            item(LateFate::Discard);
+        }
+    }
+
+    /// Enters a final phase, and returns the late items.
+    fn shut(&self, phase: Phase) -> Vec<LateItem> {
+        let mut state = self.state.locked();
+        state.phase = phase;
+        let late = std::mem::take(&mut state.late);
+        drop(state);
+
+        // A held stream must be dropped, because the drain may wait for a task that feeds it.
+        self.reopened.notify_waiters();
+        late
     }
 
     pub(super) fn reopen(&self) {
@@ -89,7 +142,7 @@ impl Drop for Unhandled {
     fn drop(&mut self) {
         let mut state = self.0.state.locked();
         state.unhandled -= 1;
-        let is_awaited = state.phase == Phase::Held && state.unhandled == 0;
+        let is_awaited = matches!(state.phase, Phase::Held | Phase::Closed) && state.unhandled == 0;
         drop(state);
         if is_awaited {
             (self.0.wake_run_loop)();
