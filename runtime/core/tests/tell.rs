@@ -553,11 +553,15 @@ async fn self_tell_uses_free_capacity_although_the_handler_never_suspends() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn cancelled_tell_all_has_read_one_batch_ahead() {
-    let (actor, _log, _release) = suspended(&system(), Mailbox::bounded(3)).await;
-    let mut numbers = 0..100;
-    let mut telling = Box::pin(actor.tell_all(numbers.by_ref().map(Msg::Note)));
-    assert!(poll!(&mut telling).is_pending());
-    drop(telling);
-    assert_eq!(numbers, 64..100);
+async fn cancelled_tell_all_loses_only_the_message_that_waits() {
+    let weighed = Mailbox::default().weigh(70, |_: &Msg| 1);
+    for mailbox in [Mailbox::bounded(70), weighed] {
+        let (actor, _log, _release) = suspended(&system(), mailbox).await;
+        let mut numbers = 0..200;
+        let telling = actor.tell_all(numbers.by_ref().map(Msg::Note));
+        let told = tokio::time::timeout(std::time::Duration::from_secs(1), telling).await;
+        assert!(told.is_err());
+        drop(told);
+        assert_eq!((actor.queue_depth(), numbers), (70, 71..200));
+    }
 }

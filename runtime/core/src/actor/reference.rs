@@ -149,9 +149,9 @@ impl<M: Send + 'static> ActorRef<M> {
     /// Queues many messages in order, and waits for capacity as [`tell`](Self::tell) does. Nothing
     /// is sent before the future is first polled.
     ///
-    /// The messages are read in batches of up to 64, and a batch is queued only after it has been
-    /// read completely. A slow iterator therefore delays the messages that it has already yielded,
-    /// and an iterator that panics drops them. Call `tell` in a loop if that matters.
+    /// The messages are read in batches that fit into the mailbox, of up to 64. A batch is queued only
+    /// after it has been read completely. A slow iterator therefore delays the messages that it has
+    /// already yielded, and an iterator that panics drops them. Call `tell` in a loop if that matters.
     ///
     /// # Errors
     ///
@@ -160,9 +160,10 @@ impl<M: Send + 'static> ActorRef<M> {
     ///
     /// # Cancel safety
     ///
-    /// Queued messages stay queued, and the rest are dropped. If the iterator is borrowed, the up
-    /// to 64 messages that were read but not queued are lost from it. To keep unsent messages, use
-    /// [`try_tell_all`](Self::try_tell_all).
+    /// Queued messages stay queued, and the rest are dropped. A borrowed iterator loses the message
+    /// that waits for capacity, as a cancelled `tell` does. If a sender on another thread has filled
+    /// the mailbox while a batch was read, it also loses the rest of that batch. To keep all unsent
+    /// messages, use [`try_tell_all`](Self::try_tell_all).
     pub async fn tell_all<I>(&self, messages: I) -> Result<(), TellAllError<M, I::IntoIter>>
     where
         I: IntoIterator<Item = M>,
@@ -277,7 +278,8 @@ impl<M> ActorRef<M> {
 
     /// Refuses new messages from now on, lets the actor handle those in the mailbox, then stops it
     /// like [`stop`](Self::stop). The messages of its timers and monitors are refused too, and become
-    /// dead letters.
+    /// dead letters. Its [streams](crate::Context::attach) are no longer read, but it handles the items
+    /// that were already read.
     ///
     /// The drain also waits for the actor's [tasks](crate::Context::pipe), and handles their results.
     /// That includes tasks that start during the drain, as with `TaskTracker::wait` in tokio-util,

@@ -42,15 +42,26 @@ where
     let mut messages = messages.fuse();
     let mut chunk = VecDeque::new();
     loop {
+        // A cancellation would lose the messages of a chunk, so only those that fit are read.
         if chunk.is_empty() {
-            chunk.extend(messages.by_ref().take(CHUNK).map(Envelope::bare));
-            if chunk.is_empty() {
+            let fitting = cell.queue.batch_len_max(CHUNK);
+            chunk.extend(messages.by_ref().take(fitting).map(Envelope::bare));
+        }
+
+        if chunk.is_empty() {
+            let Some(message) = messages.next() else {
                 return Ok(());
+            };
+            if let Err(error) = Tell::new(cell, Envelope::bare(message)).await {
+                let rest = Unsent { chunk, messages };
+                return Err(TellAllError { error, rest });
             }
+            continue;
         }
 
         let offered = chunk.len();
-        // The first message that does not fit waits or gets an error, as a single tell does.
+        // Another sender may have taken the capacity. The first message that does not fit then waits
+        // or gets an error, as a single tell does.
         let pushed = cell.push_all(&mut chunk);
         let last = pushed.is_err().then(|| Tell::after_push(cell, pushed));
         // A mailbox with capacity never suspends the sender. The queued messages therefore count

@@ -204,6 +204,15 @@ impl<T> Queue<T> {
         }
     }
 
+    /// Returns the length of a batch that would fit now, up to `wanted`. It is 0 unless the queue is a
+    /// plain FIFO, because the others decide about each message separately.
+    pub(crate) fn batch_len_max(&self, wanted: usize) -> usize {
+        match &self.kind {
+            Kind::Fifo { fifo, .. } => fifo.free_slots(wanted),
+            Kind::Locked(_) => 0,
+        }
+    }
+
     /// Queues as many messages from the front as fit, if the queue is a plain FIFO. The caller must
     /// [push](Self::try_push) the remaining ones individually.
     pub(crate) fn push_many<U: Into<T>>(&self, values: &mut VecDeque<U>) {

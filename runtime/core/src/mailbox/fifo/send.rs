@@ -90,6 +90,22 @@ impl<T> Fifo<T> {
         Ok(())
     }
 
+    /// Returns how many messages a sender could push now without waiting, up to `wanted`.
+    pub(in crate::mailbox) fn free_slots(&self, wanted: usize) -> usize {
+        let tail = self.tail.load(Acquire);
+        if tail & (CLOSED | WAITERS) != 0 {
+            return 0;
+        }
+
+        // As in `reserve`, the consumer's cache line is read only if `published` is not enough.
+        let end = number(position(tail));
+        let mut free = (self.published.load(SeqCst) + self.capacity).saturating_sub(end);
+        if free < wanted as u64 {
+            free = (number(self.head.load(Relaxed)) + self.capacity).saturating_sub(end);
+        }
+        free.min(wanted as u64) as usize
+    }
+
     /// Pushes messages with one reservation per block. Returns how many were pushed, and the reason
     /// if some were not.
     ///
