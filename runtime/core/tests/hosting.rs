@@ -149,6 +149,36 @@ async fn group_restart_discards_the_queue_and_asks_may_retry() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn discard_of_a_stopped_address_takes_no_later_message() {
+    let mut hosted = Hosted::puppet();
+    hosted.actor.try_tell(Msg::Add(100)).unwrap();
+    hosted.handle.mark(AddressState::Stopped);
+    hosted.handle.mark(AddressState::Restarting);
+    let early = hosted.actor.try_tell(Msg::Add(1));
+    tokio::task::yield_now().await;
+    hosted.actor.try_tell(Msg::Add(10)).unwrap();
+
+    hosted.start().await;
+    let accepted = 10 + u64::from(early.is_ok());
+    assert_eq!(soon(hosted.actor.ask(Msg::Total)).await, Ok(accepted));
+    assert_eq!(hosted.system.dead_letters().total(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn last_mark_decides_whether_the_mailbox_is_open() {
+    let hosted = Hosted::puppet();
+    hosted.handle.mark(AddressState::Stopped);
+    hosted.handle.mark(AddressState::Restarting);
+    hosted.handle.mark(AddressState::Stopped);
+    tokio::task::yield_now().await;
+    assert!(hosted.actor.try_tell(Msg::Add(1)).is_err());
+
+    // The discard is complete, so the mailbox opens at once.
+    hosted.handle.mark(AddressState::Restarting);
+    assert!(hosted.actor.try_tell(Msg::Add(1)).is_ok());
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_stopped_address_refuses_messages_and_opens_again_with_the_next_start() {
     let mut hosted = Hosted::puppet();
     hosted.start().await;

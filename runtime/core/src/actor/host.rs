@@ -216,7 +216,8 @@ impl HostHandle {
     /// [`AddressState::Stopped`] (the mailbox refuses messages, and queued ones become dead
     /// letters). The task of the address then notifies the monitors of the exit.
     ///
-    /// [`AddressState::Running`] and [`AddressState::Gone`] are ignored.
+    /// If `Restarting` follows `Stopped`, the mailbox refuses messages until that task has discarded
+    /// the earlier ones. [`AddressState::Running`] and [`AddressState::Gone`] are ignored.
     pub fn mark(&self, state: AddressState) {
         self.target.mark(state);
     }
@@ -418,18 +419,22 @@ impl<M: Send + 'static> Hosted for Cell<M> {
         if self.core.state() == AddressState::Gone {
             return;
         }
-        let restart_follows = match state {
+        let commands = match state {
             AddressState::Restarting => {
                 // A drain may have closed it.
                 self.core.end_drain();
-                self.queue.reopen();
-                true
+                if self.core.is_discarding_closed() {
+                    command::TELL_RESTARTING | command::REOPEN
+                } else {
+                    self.queue.reopen();
+                    command::TELL_RESTARTING
+                }
             }
             AddressState::Stopped => {
                 self.core
-                    .take_commands(command::RENEWED | command::OUTLASTS);
+                    .take_commands(command::RENEWED | command::OUTLASTS | command::REOPEN);
                 self.queue.close();
-                false
+                command::TELL_STOPPED | command::DISCARD_CLOSED
             }
             AddressState::Running | AddressState::Gone => return,
         };
@@ -443,11 +448,7 @@ impl<M: Send + 'static> Hosted for Cell<M> {
 
         // The task of the address notifies the watchers, because they run user code and this caller
         // may hold locks.
-        self.command(if restart_follows {
-            command::TELL_RESTARTING
-        } else {
-            command::TELL_STOPPED | command::DISCARD_STOPPED
-        });
+        self.command(commands);
     }
 
     fn discard_queue(&self, reason: DeadLetterReason) {

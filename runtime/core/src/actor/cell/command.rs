@@ -78,6 +78,12 @@ pub(crate) const HELD: u32 = 1 << 19;
 /// state names.
 pub(super) const IN_RESTART_GROUP: u32 = 1 << 25;
 
+/// Discard the messages of a closed mailbox as `Stopped`, between incarnations. The bit stays set
+/// until that is done, and the mailbox must not open before, or it would lose later messages too.
+pub(crate) const DISCARD_CLOSED: u32 = 1 << 26;
+/// Open the mailbox after `DISCARD_CLOSED`.
+pub(crate) const REOPEN: u32 = 1 << 27;
+
 /// A flag, not a command: the run loop will read this word before it parks, so it needs no wake-up.
 const ATTENDS: u32 = 1 << 12;
 
@@ -136,6 +142,10 @@ impl Core {
 
     pub(crate) fn is_draining(&self) -> bool {
         self.commands() & DRAIN != 0
+    }
+
+    pub(crate) fn is_discarding_closed(&self) -> bool {
+        self.commands() & DISCARD_CLOSED != 0
     }
 
     pub(crate) fn is_traced(&self) -> bool {

@@ -57,6 +57,16 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         if taken & command::DISCARD_STOPPED != 0 {
             self.discard_queue(DeadLetterReason::Stopped);
         }
+        if core.is_discarding_closed() {
+            // The `REOPEN` of an earlier call may have run just after the mailbox was closed.
+            self.cell.queue.close();
+            self.discard_queue(DeadLetterReason::Stopped);
+            core.take_commands(command::DISCARD_CLOSED);
+        }
+        if core.commands() & command::REOPEN != 0 && core.take_commands(command::REOPEN) != 0 {
+            self.cell.open();
+        }
+
         if core.commands() & command::RETIRE != 0 {
             // The start stays pending, so that `end` reports its failure.
             core.send_command(taken & command::START);
