@@ -1314,3 +1314,28 @@ async fn heavy_tell_goes_to_a_worker_that_can_hold_it() {
         assert!(told.any(|told| matches!(told, Err(RouteError::TooHeavy(_)))));
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn tell_is_not_too_heavy_while_a_larger_worker_restarts() {
+    let limited_to = |bytes_max| Mailbox::default().weigh(bytes_max, |_: &Msg| 500);
+    let mut pool = Pool::empty(seeded(Routing::RoundRobin));
+    pool.add(Duration::ZERO, limited_to(100));
+    let small = hosted_with(&pool.system, 1, limited_to(100));
+    let large = hosted_with(&pool.system, 2, limited_to(1000));
+    settle().await;
+    for worker in [&small, &large] {
+        pool.router.add(worker.reference.clone());
+        worker.host.kill();
+    }
+    settle().await;
+    let told = pool.router.tell(Msg::Count).await;
+    assert!(
+        matches!(told, Err(RouteError::NobodyEligible(_))),
+        "{told:?}"
+    );
+
+    // The restart of the small worker does not make a retry useful.
+    large.host.mark(AddressState::Stopped);
+    let told = pool.router.tell(Msg::Count).await;
+    assert!(matches!(told, Err(RouteError::TooHeavy(_))), "{told:?}");
+}

@@ -157,6 +157,10 @@ impl<M: RemoteMessage> Target for Member<M> {
         })
     }
 
+    fn weight_bytes_max(&self) -> Option<usize> {
+        self.local.as_ref()?.weight_bytes_max()
+    }
+
     /// Each local mailbox has its own weight limit.
     fn reclaim(error: ClusterTellError<M>) -> Result<M, ClusterTellError<M>> {
         match error {

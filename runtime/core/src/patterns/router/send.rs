@@ -129,6 +129,7 @@ pub(super) fn queue<R: Routes>(
     let mut passed_over = Vec::new();
     let mut first_full = None;
     let mut too_small = None;
+    let mut largest_exceeded = None;
 
     // After `CHOICES` attempts, try the remaining targets in sequence, because running the policy
     // gets slower with each full target. A router that prefers near targets scans twice: first the
@@ -192,12 +193,19 @@ pub(super) fn queue<R: Routes>(
                     Err(error) => return Tried::Failed(Unrouted::Failed(error)),
                 };
                 too_small = Some(index);
+                largest_exceeded = largest_exceeded.max(targets[index].weight_bytes_max());
             }
         }
         // The scan visits each target once, so only the choices of the policy are recorded.
         if key.is_some() || passed_over.len() < CHOICES {
             passed_over.push(index);
         }
+    }
+
+    // A larger target may take the message once it is eligible again, so that error is not final.
+    let is_larger = |target: &R::Target| target.weight_bytes_max() > largest_exceeded;
+    if first_full.is_none() && too_small.is_some() && targets.iter().any(is_larger) {
+        return Tried::Failed(Unrouted::NobodyEligible(message));
     }
 
     // The caller may wait at a full target. Without one, no target can take the message.

@@ -89,6 +89,13 @@ pub trait Target: Send + Sync + 'static {
         Err(error)
     }
 
+    /// Returns the weight limit of a target that may take messages now or after its restart, if that
+    /// limit is known locally.
+    #[doc(hidden)]
+    fn weight_bytes_max(&self) -> Option<usize> {
+        None
+    }
+
     /// Queues a message, waiting for capacity.
     fn tell(
         &self,

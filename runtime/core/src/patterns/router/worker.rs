@@ -135,6 +135,15 @@ impl<M: Send + 'static> Target for Worker<M> {
         }
     }
 
+    fn weight_bytes_max(&self) -> Option<usize> {
+        match self.reference.state() {
+            AddressState::Running | AddressState::Restarting => {
+                Some(self.reference.cell.queue.weight_bytes_max())
+            }
+            AddressState::Stopped | AddressState::Gone => None,
+        }
+    }
+
     async fn tell(&self, message: M) -> Result<(), RefusalOf<Self>> {
         let tell = DirectTell::new(self.reference.tell(message), Tell::cancel);
         tell.await.map_err(refusal)
