@@ -325,6 +325,50 @@ async fn deleted_dependency_of_a_subtree_is_not_retried() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn user_starts_when_its_deleted_dependency_runs_again() {
+    let log = Log::default();
+    let fails = Arc::new(Notify::new());
+    let user = caller("store", &fails);
+    let subtree = || Supervisor::one_for_one("sub").child(user.clone());
+
+    // In the last tree, the whole subtree fails to restart.
+    let escalating = subtree().intensity(0, Duration::from_secs(1));
+    for user in [user.clone(), subtree().into(), escalating.into()] {
+        let tree = Supervisor::one_for_one("app").children([puppet("store", &log), user]);
+        let tree = tree.start(&system()).await.unwrap();
+        tree.terminate_child("store").await.unwrap();
+        tree.delete_child("store").await.unwrap();
+        fails.notify_one();
+        tokio::time::sleep(Duration::from_secs(60)).await;
+
+        log.take();
+        tree.start_child(puppet("store", &log)).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(60)).await;
+        assert_eq!(log.take(), "+store called");
+        tree.shutdown().await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn terminated_user_stays_stopped_when_its_dependency_returns() {
+    let log = Log::default();
+    let fails = Arc::new(Notify::new());
+    let children = [puppet("store", &log), caller("store", &fails)];
+    let tree = Supervisor::one_for_one("app").children(children);
+    let tree = tree.start(&system()).await.unwrap();
+    tree.terminate_child("store").await.unwrap();
+    tree.delete_child("store").await.unwrap();
+    fails.notify_one();
+    settle().await;
+
+    log.take();
+    tree.terminate_child("caller").await.unwrap();
+    tree.start_child(puppet("store", &log)).await.unwrap();
+    tokio::time::sleep(Duration::from_secs(60)).await;
+    assert_eq!(log.take(), "+store");
+}
+
+#[tokio::test(start_paused = true)]
 async fn path_of_a_dependency_may_lead_through_the_own_supervisor() {
     let app = |uses| {
         let log = Log::default();

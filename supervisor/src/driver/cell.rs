@@ -615,6 +615,20 @@ impl SupervisorCell {
         })
     }
 
+    /// Returns whether the nearest child with this path, here or below an ancestor, is running.
+    pub(crate) fn sees_running(self: &Arc<Self>, path: &str) -> bool {
+        let mut level = self.clone();
+        loop {
+            if let Some((parent, key)) = level.locate(path) {
+                return parent.core.locked().machine.is_running(key);
+            }
+            match level.above.upgrade() {
+                Some(above) => level = above,
+                None => return false,
+            }
+        }
+    }
+
     /// Calls `with` on the child at this path, if that child's supervisor is running.
     fn with_child<T>(
         self: &Arc<Self>,

@@ -104,6 +104,9 @@ pub struct Child<H, R> {
     pub(crate) is_start_overdue: bool,
     /// Whether the latest start has failed permanently, so that a group restart leaves the child out.
     pub(crate) has_failed_permanently: bool,
+    /// Whether a failed restart has left the child stopped, and no call has concerned it since. If
+    /// the cause was a [deleted dependency](super::using), the child waits for that.
+    pub(crate) awaits_deleted: bool,
     /// Why the incarnation ended, while the status is `Ended`.
     pub(crate) ended_with: Option<R>,
     /// Why the restart is delayed, while the status is `Restarting`.
@@ -434,6 +437,7 @@ impl<H, R> Children<H, R> {
             started_at: Duration::ZERO,
             is_start_overdue: false,
             has_failed_permanently: false,
+            awaits_deleted: false,
             ended_with: None,
             pause: None,
         });

@@ -88,7 +88,8 @@ pub enum Command<H, R> {
         restart: Restart,
     },
     /// Run the probes for a child's [dependencies](super::Extras::needs), other than siblings. The
-    /// response is `Looked` with the same generation.
+    /// response is `Looked` with the same generation. For a stopped child whose dependency has been
+    /// deleted, respond when that dependency runs again.
     Look {
         /// The child.
         child: ChildKey,

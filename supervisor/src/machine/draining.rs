@@ -231,7 +231,7 @@ impl<H, R: Reason> Machine<H, R> {
         child.is_some_and(|child| child.status().is_live())
     }
 
-    pub(super) fn is_running(&self, key: ChildKey) -> bool {
+    pub(crate) fn is_running(&self, key: ChildKey) -> bool {
         let child = self.children.get(key);
         child.is_some_and(|child| child.status() == Status::Running)
     }

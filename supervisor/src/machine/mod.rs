@@ -90,6 +90,7 @@ pub use extras::Extras;
 pub use flags::{Escalation, Flags};
 pub(crate) use holding::Hold;
 pub use intensity::{Intensity, Resolution};
+pub(crate) use needs::LOOK_EVERY;
 pub use reason::{ExitClass, Reason};
 pub use renewal::Due;
 pub use restart::{Restart, RestartDecision};

@@ -28,7 +28,7 @@ use crate::policy::Need;
 
 /// The longest interval between checks. Up to half of it is jitter, so that waiting children do not
 /// all restart at once.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+pub(crate) const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 /// The time after which an unanswered check is repeated. The driver responds within seconds or
 /// never.
@@ -115,6 +115,10 @@ impl<H, R: Reason> Machine<H, R> {
         missing: Option<Arc<str>>,
         now: Duration,
     ) {
+        if self.deleted_dependency(key, generation).is_some() {
+            return self.restart_after_deletion(key, now);
+        }
+
         let Some(child) = self.visit(key).filter(|c| c.generation == generation) else {
             return;
         };

@@ -18,7 +18,6 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::time::Duration;
 
 use super::command::TimerSubject;
-use super::settling::Settles;
 use super::supervisor::{Activity, Deadline, DeadlinePurpose};
 use super::{ChildKey, Command, Machine, Reason, Shutdown, Status, Strategy, Timer};
 
@@ -214,7 +213,7 @@ impl<H, R: Reason> Machine<H, R> {
         now: Duration,
     ) {
         if is_final {
-            return self.settle(key, Settles::ByOwnEnd, now);
+            return self.settle_failed_restart(key, now);
         }
         self.await_restart(key, Status::Restarting);
         self.try_again_later(key, generation);

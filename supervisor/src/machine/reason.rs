@@ -1,6 +1,7 @@
 //! The machine's view of an exit reason.
 
 use std::fmt;
+use std::sync::Arc;
 
 /// The classes of exit reasons that the restart policy distinguishes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -23,5 +24,10 @@ pub trait Reason: Clone + fmt::Debug {
     /// Whether another attempt to start would fail in the same way.
     fn is_permanent(&self) -> bool {
         false
+    }
+
+    /// Returns the path of the dependency, if a start has failed because that does not exist.
+    fn missing_dependency(&self) -> Option<&Arc<str>> {
+        None
     }
 }

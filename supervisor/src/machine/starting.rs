@@ -67,6 +67,7 @@ impl<H, R: Reason> Machine<H, R> {
         child.generation += 1;
         child.is_start_overdue = false;
         child.has_failed_permanently = false;
+        child.awaits_deleted = false;
         let generation = child.generation;
         let timeout = child.spec.start_timeout;
         let restart = child.spec.restart;
@@ -240,7 +241,7 @@ impl<H, R: Reason> Machine<H, R> {
                     .children
                     .later(key)
                     .filter(|_| self.is_starting_group());
-                self.settle(key, Settles::ByOwnEnd, now);
+                self.settle_failed_restart(key, now);
                 if self.exit_cause().is_none() && !self.has_ended() {
                     self.start_group_from(later, now);
                 }
@@ -259,6 +260,12 @@ impl<H, R: Reason> Machine<H, R> {
             }
             _ => {}
         }
+    }
+
+    /// Leaves a child stopped after a restart whose failure is final.
+    pub(super) fn settle_failed_restart(&mut self, key: ChildKey, now: Duration) {
+        self.settle(key, Settles::ByOwnEnd, now);
+        self.await_deleted_dependency(key);
     }
 
     /// Gives a child the status in which it waits for its next start, and keeps its address open.

@@ -254,9 +254,9 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     pub(super) fn terminate_for_call(&mut self, call: CallId, key: ChildKey, now: Duration) {
-        let Some(status) = self.visit(key).map(|child| child.status()) else {
-            return;
-        };
+        let Some(child) = self.visit(key) else { return };
+        let status = child.status();
+        child.awaits_deleted = false;
 
         // Connections may outlive their accept loop, so this does not depend on the status.
         self.command_drain(DrainCommand::StopConnections { child: key, call });

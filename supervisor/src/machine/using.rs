@@ -1,10 +1,15 @@
 //! The dependencies that a child names with `Child::using`. A child starts after the siblings that
 //! it uses, because its start may wait for their replies.
+//!
+//! A restart fails permanently if a dependency has been deleted, so that a deletion cannot use up the
+//! intensity. The driver then reports when that dependency runs again, because it may belong to any
+//! supervisor of the tree. The child restarts alone, as it would for a call.
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
+use std::time::Duration;
 
-use super::{ChildKey, ChildSpec, Machine, Reason};
+use super::{ChildKey, ChildSpec, Command, Machine, Reason, Status};
 
 /// Returns the IDs with which a path may begin, shortest first. There are several, because an ID may
 /// contain a slash.
@@ -42,6 +47,39 @@ impl<H, R: Reason> Machine<H, R> {
         let user = self.children.get(user).into_iter();
         let ids = user.flat_map(|user| user.spec.used_ids());
         ids.filter_map(|id| self.children.by_id(id))
+    }
+
+    /// Lets a child that has just been left stopped wait for the dependency that its start lacked.
+    pub(super) fn await_deleted_dependency(&mut self, key: ChildKey) {
+        let Some(child) = self.children.get_mut(key) else {
+            return;
+        };
+        child.awaits_deleted = true;
+        let generation = child.generation;
+        if self.deleted_dependency(key, generation).is_some() {
+            let child = key;
+            self.command(Command::Look { child, generation });
+        }
+    }
+
+    /// Returns the path of the deleted dependency for which this incarnation's successor waits.
+    pub(crate) fn deleted_dependency(&self, key: ChildKey, generation: u64) -> Option<&Arc<str>> {
+        let child = self.children.get(key)?;
+        let is_waiting = child.awaits_deleted
+            && child.generation == generation
+            && child.status() == Status::Stopped
+            && !self.is_finished_with(key);
+        let missing = child.failures().last()?.reason.missing_dependency()?;
+
+        // A subtree may also lack one of its own children, which no other supervisor can add.
+        (is_waiting && child.spec.uses().contains(missing)).then_some(missing)
+    }
+
+    /// Restarts a child whose deleted dependency runs again, unless a shutdown has begun.
+    pub(super) fn restart_after_deletion(&mut self, key: ChildKey, now: Duration) {
+        if self.stop_cause().is_none() && !self.is_held(key) {
+            self.restart_alone(key, now);
+        }
     }
 
     /// Moves a child that has just been added before the first sibling that uses it. It stays the

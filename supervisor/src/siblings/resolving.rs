@@ -55,7 +55,8 @@ impl<S> FoundAtStart<S> {
     {
         let supervisor = self.supervisor.upgrade();
         let supervisor = supervisor.ok_or_else(|| Failure::msg("its supervisor is gone"))?;
-        // The failure is permanent, because retrying will not bring back a deleted dependency.
+        // The failure is permanent, because retrying will not bring back a deleted dependency. The
+        // supervisor waits for that dependency instead.
         let found = self
             .siblings
             .look_up(&View::of_running(supervisor, &self.path));

@@ -1,7 +1,7 @@
 //! Executes the machine's commands, and computes how a supervisor ends.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use treewarden_runtime::host::{HostHandle, Life, Observer, RestartGroup};
 use treewarden_runtime::plumbing::contain;
@@ -14,8 +14,8 @@ use crate::error::{GaveUp, StartError};
 use crate::events::occurrence::in_words;
 use crate::events::report::{ShutdownReport, TreeEvent, state_of};
 use crate::machine::{
-    Answer, ChildKey, ChildRole, Command, DrainCommand, Escalation, ExitCause, Mark, Output,
-    Reason, Report, Restart,
+    Answer, ChildKey, ChildRole, Command, DrainCommand, Escalation, ExitCause, LOOK_EVERY, Mark,
+    Output, Reason, Report, Restart,
 };
 use crate::policy::Memory;
 
@@ -278,8 +278,16 @@ impl Core {
         });
     }
 
-    /// Runs a child's dependency probes sequentially, in a dedicated task.
+    /// Runs a child's dependency probes sequentially, or waits for its deleted dependency, in a
+    /// dedicated task.
     fn look(&self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
+        if self.machine.deleted_dependency(child, generation).is_some() {
+            let supervisor = cell.myself.clone();
+            let waiting = await_deleted_dependency(supervisor, child, generation);
+            cell.system.spawn_task(&cell.runtime, waiting);
+            return;
+        }
+
         let extras = self.machine.child(child).map(|child| &child.spec().extras);
         let Some(extras) = extras.cloned().flatten() else {
             return;
@@ -418,6 +426,34 @@ impl Core {
                 }
             },
         })
+    }
+}
+
+/// Reports when the deleted dependency of a child runs again, unless the child has stopped waiting.
+/// It checks at intervals, so that the addition of a child needs no search for its users.
+async fn await_deleted_dependency(
+    supervisor: Weak<SupervisorCell>,
+    child: ChildKey,
+    generation: u64,
+) {
+    loop {
+        tokio::time::sleep(LOOK_EVERY).await;
+        let Some(cell) = supervisor.upgrade() else {
+            return;
+        };
+        let core = cell.core.locked();
+        let Some(path) = core.machine.deleted_dependency(child, generation).cloned() else {
+            return;
+        };
+        drop(core);
+
+        if cell.sees_running(&path) {
+            return cell.inbox.send(Message::Looked {
+                child,
+                generation,
+                missing: None,
+            });
+        }
     }
 }
 

@@ -41,7 +41,7 @@ use super::control::Control;
 use super::inbox::EarlierMessages;
 use super::reading::RemovedTotals;
 use super::{Building, ChildSite, View};
-use crate::error::{CallError, StartError};
+use crate::error::{CallError, SiblingError, StartError};
 use crate::machine::{
     Answer, CallId, ChildKey, Command, Event, Exceeded, ExitCause, ExitClass, Machine, Reason,
     Request, Timer,
@@ -61,6 +61,18 @@ impl Reason for ExitReason {
 
     fn is_permanent(&self) -> bool {
         matches!(self, ExitReason::Failed(failure) if failure.is_permanent())
+    }
+
+    fn missing_dependency(&self) -> Option<&Arc<str>> {
+        let ExitReason::Failed(failure) = self else {
+            return None;
+        };
+        match (failure.downcast_ref(), failure.downcast_ref()) {
+            (Some(SiblingError::Missing { name, .. }), _) => Some(name),
+            // The failure of a subtree is the start error of one of its children.
+            (_, Some(StartError::Child { reason, .. })) => reason.missing_dependency(),
+            _ => None,
+        }
     }
 }
 
