@@ -2,20 +2,25 @@
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
-use syn::{Data, DeriveInput, Error, Result, ext::IdentExt};
+use syn::{Attribute, Data, DeriveInput, Error, Path, Result, ext::IdentExt};
 
-use crate::arguments::facade;
+use crate::{
+    arguments::{facade, key, read_list, set, unknown, value},
+    errors::Errors,
+};
+
+const KNOWN: &str = "the only argument of `entity_key` is `crate = path`";
 
 /// Generates `Display` and `FromStr` for a key, whose text is its escaped fields joined by `/`.
 /// Each field but the last also gets a `<field>_prefix` function, which returns the start of all
 /// keys with the given leading fields.
 pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
     let DeriveInput {
+        attrs,
         ident,
         vis,
         generics,
         data,
-        ..
     } = syn::parse2(item)?;
     // Every unsupported type yields no fields, so that one error covers them all. That includes a
     // tuple struct, whose fields have no names.
@@ -32,7 +37,7 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
             type, implement `Display` and `FromStr`";
         return Err(Error::new(ident.span(), what));
     }
-    let krate = facade(None);
+    let krate = facade(crate_of(&attrs)?.as_ref());
     let app = quote!(#krate::app);
     let parts = quote!(#krate::app::key_parts);
     let names: Vec<_> = fields
@@ -79,4 +84,24 @@ pub(crate) fn expand(item: TokenStream) -> Result<TokenStream> {
             }
         }
     })
+}
+
+/// Returns the path in `#[entity_key(crate = path)]`.
+fn crate_of(attributes: &[Attribute]) -> Result<Option<Path>> {
+    let mut krate = None;
+    let mut errors = Errors::default();
+    let is_ours = |attribute: &&Attribute| attribute.path().is_ident("entity_key");
+    for attribute in attributes.iter().filter(is_ours) {
+        let list = attribute.meta.require_list();
+        let list = list.map_err(|error| Error::new(error.span(), KNOWN))?;
+        read_list(list.tokens.clone(), &mut errors, |input| {
+            let key = key(KNOWN, input)?;
+            if key != "crate" {
+                return Err(unknown(KNOWN, &key));
+            }
+            let path = value(KNOWN, key.span(), input, "a path", Path::parse_mod_style)?;
+            set(&mut krate, key.span(), path)
+        });
+    }
+    errors.finish().map(|()| krate)
 }

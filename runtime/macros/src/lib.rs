@@ -89,7 +89,8 @@ use proc_macro::TokenStream;
 ///   `Take(Reply<u64>)`, and the client's `take()` returns an `Ask`.
 /// - `#[ask] fn later(&mut self, reply: Reply<u64>)` replies through `reply`, possibly later, and
 ///   has the return type of a tell. Its variant is `Later(Reply<u64>)`, and the client's `later()`
-///   returns an `Ask`. A macro sees only names, so give another generic type named `Reply` an alias.
+///   returns an `Ask`. A macro sees only names, so an ask with such a return type needs an alias for
+///   another generic type named `Reply`. In other asks, a path such as `job::Reply<T>` is enough.
 /// - `#[hook]` moves `started`, `stopped` or `label` into `impl Actor` unchanged.
 /// - A method without an attribute stays an ordinary method.
 ///
@@ -186,14 +187,13 @@ use proc_macro::TokenStream;
 /// ```
 ///
 /// A bound that names an omitted parameter is omitted too. If a message contains a `Vec<J>`, write
-/// `J: Send + 'static` even if such a bound implies it. An associated type such as `I::Item` uses
-/// the parameters of its bound, such as the `T` of `I: Iterator<Item = T>`. The macro cannot see
-/// which trait defines it. If `I` has further bounds, other than common ones such as `Clone` or
-/// `Display`, write `T` instead of `I::Item`.
+/// `J: Send + 'static` even if such a bound implies it. A message can contain an associated type such
+/// as `I::Item`. The client may then also have the parameters of its bound, such as the `T` of
+/// `I: Iterator<Item = T>`.
 ///
-/// If a message needs an omitted bound, repeat the bound without the omitted parameter. For example,
-/// `S: Store + Store<Error = E>` lets a message contain an `S::Key`, or a `Request<S>` that requires
-/// `S: Store`.
+/// If another type in a message needs an omitted bound, repeat the bound without the omitted
+/// parameter. For example, `S: Store + Store<Error = E>` lets a message contain a `Request<S>` that
+/// requires `S: Store`.
 ///
 /// A parameter that is used only by methods with a `cfg` attribute needs one of them in every
 /// configuration, because the enum cannot have an unused parameter.
@@ -301,6 +301,8 @@ pub fn stored(item: TokenStream) -> TokenStream {
 /// Each field but the last gets a function `FIELD_prefix`, which takes the fields up to it. It returns
 /// the start that exactly the keys with those values have.
 ///
+/// `#[entity_key(crate = path)]` sets the path of the facade, whose default is `::treewarden`.
+///
 /// ```
 /// #[derive(treewarden::app::EntityKey)]
 /// struct ChatKey {
@@ -314,7 +316,7 @@ pub fn stored(item: TokenStream) -> TokenStream {
 /// assert_eq!(ChatKey::tenant_prefix("a"), "a/");
 /// assert_eq!(ChatKey::user_prefix("a", 7), "a/7/");
 /// ```
-#[proc_macro_derive(EntityKey)]
+#[proc_macro_derive(EntityKey, attributes(entity_key))]
 pub fn entity_key(item: TokenStream) -> TokenStream {
     key::expand(item.into())
         .unwrap_or_else(syn::Error::into_compile_error)

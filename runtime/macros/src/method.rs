@@ -205,10 +205,10 @@ fn read_with(
     let signature = &method.sig;
     check_signature(method, errors);
 
-    let is_ask = matches!(mark, Mark::Ask { .. });
+    let role = ReplyRole::of(mark, &signature.output);
     let mut inputs: Vec<Input> = Vec::new();
     for argument in signature.inputs.iter().filter_map(typed) {
-        let Some(input) = input(argument, is_ask, actor, errors) else {
+        let Some(input) = input(argument, role, actor, errors) else {
             continue;
         };
         let is_repeated = inputs.iter().any(|other| input.repeats(other));
@@ -268,7 +268,7 @@ fn read_with(
 }
 
 /// Parses one parameter. Returns `None` if it cannot be part of a message.
-fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) -> Option<Input> {
+fn input(argument: &PatType, role: ReplyRole, actor: &Type, errors: &mut Errors) -> Option<Input> {
     let ty = &*argument.ty;
 
     // The actor supplies the context, so it is the only parameter that may be borrowed. Any
@@ -290,8 +290,7 @@ fn input(argument: &PatType, is_ask: bool, actor: &Type, errors: &mut Errors) ->
         errors.at(&cfgs, what);
     }
 
-    // In a tell, a `Reply` is an ordinary field.
-    if is_ask && let Some(answer) = reply_of(ty) {
+    if let Some(answer) = reply_of(ty, role) {
         return Some(Input::Reply(without_self(answer, actor)));
     }
     // The name becomes a parameter of the client's method, so a pattern is not enough.
@@ -402,13 +401,49 @@ pub(crate) fn is_context_of(ty: &Type, owner: &Type) -> bool {
     is_context(ty) && last_segment(ty).is_some_and(|(_, arguments)| is_owner(arguments[0]))
 }
 
-/// The `T` of `Reply<T>`.
-fn reply_of(ty: &Type) -> Option<&Type> {
+/// What a parameter of a type named `Reply` means in a method.
+#[derive(Clone, Copy)]
+enum ReplyRole {
+    /// In a tell, it is an ordinary field.
+    Field,
+    /// The method replies through it.
+    Answer,
+    /// The method returns its reply, so the type is another module's, or a mistake to report.
+    FieldIfQualified,
+}
+
+impl ReplyRole {
+    fn of(mark: &Mark, output: &ReturnType) -> Self {
+        let can_only_fail = returned(output).is_none_or(|ty| as_failure(ty).is_some());
+        match mark {
+            Mark::Ask { fails: false } if can_only_fail => Self::Answer,
+            Mark::Ask { .. } => Self::FieldIfQualified,
+            Mark::Tell { .. } | Mark::Hook => Self::Field,
+        }
+    }
+}
+
+/// Returns the `T` of a `Reply<T>` through which the method replies.
+fn reply_of(ty: &Type, role: ReplyRole) -> Option<&Type> {
+    let is_field = match role {
+        ReplyRole::Field => true,
+        ReplyRole::Answer => false,
+        ReplyRole::FieldIfQualified => has_foreign_module(ty),
+    };
     let (name, arguments) = last_segment(ty)?;
     match *arguments {
-        [answer] if name == "Reply" => Some(answer),
+        [answer] if name == "Reply" && !is_field => Some(answer),
         _ => None,
     }
+}
+
+/// Returns whether `ty` has a module path that does not start with a crate of Treewarden.
+fn has_foreign_module(ty: &Type) -> bool {
+    let Type::Path(ty) = bare(ty) else {
+        return false;
+    };
+    let segments = &ty.path.segments;
+    segments.len() > 1 && !segments[0].ident.to_string().starts_with("treewarden")
 }
 
 /// Determines the reply type of an ask that returns its reply.
@@ -456,26 +491,31 @@ fn returned_answer(
 /// `Result<(), E>`.
 fn only_fails(output: &ReturnType, replies: bool, errors: &mut Errors) -> Option<Fails> {
     let ty = returned(output)?;
-    let of = result_of(ty);
-    let is_unit = matches!(of, Some(Some(of)) if is_unit(of));
-    let is_alias = of.is_some()
-        && !is_unit
-        && last_segment(ty).is_some_and(|(name, of)| name != "Result" || of.is_empty());
-    if is_unit || is_alias {
-        return Some(Fails {
-            at: ty.span(),
-            is_alias,
-        });
+    if let Some(fails) = as_failure(ty) {
+        return Some(fails);
     }
     errors.at(
         ty,
         if replies {
-            "an ask that takes a `Reply` answers through it: return nothing, or a `Result<(), E>` whose error fails the actor"
+            "an ask that takes a `Reply` answers through it: return nothing, or a `Result<(), E>` whose error fails the actor; write another type named `Reply` with its module"
         } else {
             "a tell has no answer: return nothing, or a `Result<(), E>` whose error fails the actor; or write `#[ask]`"
         },
     );
     None
+}
+
+/// Returns `Some` if `ty` is a `Result<(), E>`, or an alias that may be one.
+fn as_failure(ty: &Type) -> Option<Fails> {
+    let of = result_of(ty);
+    let is_unit = matches!(of, Some(Some(of)) if is_unit(of));
+    let is_alias = of.is_some()
+        && !is_unit
+        && last_segment(ty).is_some_and(|(name, of)| name != "Result" || of.is_empty());
+    (is_unit || is_alias).then(|| Fails {
+        at: ty.span(),
+        is_alias,
+    })
 }
 
 /// `add_all` becomes `AddAll`.

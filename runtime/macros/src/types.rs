@@ -255,7 +255,7 @@ pub(crate) fn generics_of<'a>(
             .any(|name| name == "Self" || unused.contains(&name))
             || projected.iter().any(|name| undefined.contains(&name))
     };
-    let is_kept = |bound: &mut TypeParamBound| {
+    let is_kept = |bound: &mut TypeParamBound, is_projected: bool| {
         // A type that uses `I::Item` needs `I: Iterator`, even if `Item = T` is out of scope.
         if let TypeParamBound::Trait(TraitBound { path, .. }) = bound
             && let Some(last) = path.segments.last_mut()
@@ -268,6 +268,17 @@ pub(crate) fn generics_of<'a>(
                 {
                     *argument = syn::parse_quote!(#ident: ::core::marker::Send + 'static);
                 }
+            }
+
+            // `S::Key` may need `S: Store<Error = E>` in the same way. Other parameters lose the
+            // whole bound, because generic code that names the client would have to repeat it.
+            if is_projected {
+                retain(&mut list.args, |argument| match argument {
+                    GenericArgument::AssocType(_) | GenericArgument::Constraint(_) => {
+                        !is_out_of_scope(Mentions::of(|it| it.visit_generic_argument(argument)))
+                    }
+                    _ => true,
+                });
             }
         }
         !is_out_of_scope(Mentions::of(|it| it.visit_type_param_bound(bound)))
@@ -283,7 +294,8 @@ pub(crate) fn generics_of<'a>(
     // Bounds cannot refer to a removed parameter, or to `Self`, which is now a different type.
     for param in &mut kept.params {
         if let GenericParam::Type(param) = param {
-            retain(&mut param.bounds, is_kept);
+            let is_projected = in_types.projected.contains(&param.ident);
+            retain(&mut param.bounds, |bound| is_kept(bound, is_projected));
         }
     }
     if let Some(clause) = &mut kept.where_clause {
@@ -291,7 +303,9 @@ pub(crate) fn generics_of<'a>(
             WherePredicate::Type(PredicateType {
                 bounded_ty, bounds, ..
             }) => {
-                retain(bounds, is_kept);
+                let mut projected = in_types.projected.iter();
+                let is_projected = projected.any(|param| is_param(bounded_ty, param));
+                retain(bounds, |bound| is_kept(bound, is_projected));
                 !bounds.is_empty() && !is_out_of_scope(Mentions::of(|it| it.visit_type(bounded_ty)))
             }
             // The only other kind of predicate bounds a lifetime, and an actor has no lifetimes.

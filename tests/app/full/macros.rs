@@ -455,6 +455,13 @@ pub(crate) mod exported {
             impl $crate::app::macros::exported::Exported {
                 pub fn note(&self, #[command(default)] _note: Note) {}
             }
+
+            #[derive(treewarden::app::EntityKey)]
+            #[entity_key(crate = $crate::app::macros::exported::facade)]
+            struct SeatKey {
+                row: u8,
+                seat: u8,
+            }
         };
     }
     exported!();
@@ -470,6 +477,12 @@ pub(crate) mod exported {
         pub fn echo(&self, #[command(default)] Old: Legacy) -> Legacy {
             Old
         }
+    }
+
+    #[test]
+    fn key_names_the_facade() {
+        let key: SeatKey = "3/7".parse().unwrap();
+        assert_eq!(key.to_string(), "3/7");
     }
 
     #[test]

@@ -661,6 +661,89 @@ async fn messages_can_rely_on_bounds_with_other_parameters() {
     assert_eq!(source.pull().await, Ok(Some(5)));
 }
 
+mod partial_names {
+    //! Tests types that the macro can recognize only by their context.
+
+    pub(crate) trait Store {
+        type Key: Send + 'static;
+        type Error;
+    }
+
+    pub(crate) trait Named {}
+
+    impl Store for u8 {
+        type Key = u32;
+        type Error = String;
+    }
+
+    impl Named for u8 {}
+
+    pub(crate) struct Cache<S>(pub(crate) std::marker::PhantomData<S>);
+
+    #[treewarden::actor]
+    impl<S: Store<Error = E> + Named + Send + 'static, E: Send + 'static> Cache<S> {
+        #[ask]
+        pub(crate) fn echo(&self, key: S::Key) -> S::Key {
+            key
+        }
+    }
+
+    pub(crate) struct Mirror<S>(pub(crate) std::marker::PhantomData<S>);
+
+    #[treewarden::actor]
+    impl<S, E> Mirror<S>
+    where
+        S: Store<Error = E> + Named + Send + 'static,
+        E: Send + 'static,
+    {
+        #[ask]
+        pub(crate) fn echo(&self, key: <S as Store>::Key) -> <S as Store>::Key {
+            key
+        }
+    }
+
+    pub(crate) mod job {
+        pub(crate) struct Reply<T>(pub(crate) T);
+    }
+
+    pub(crate) struct Archive;
+
+    #[treewarden::actor]
+    impl Archive {
+        #[ask]
+        pub(crate) fn store(&self, reply: job::Reply<u8>) -> u8 {
+            reply.0
+        }
+
+        #[ask(fails)]
+        pub(crate) fn check(&self, reply: job::Reply<u8>) -> std::io::Result<u8> {
+            Ok(reply.0)
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn associated_type_keeps_a_bound_that_binds_an_omitted_parameter() {
+    use std::marker::PhantomData;
+
+    use partial_names::*;
+
+    let system = System::new("test");
+    let cache: CacheClient<u8> = system.spawn(Cache(PhantomData)).into();
+    assert_eq!(cache.echo(7).await, Ok(7));
+    let mirror: MirrorClient<u8> = system.spawn(Mirror(PhantomData)).into();
+    assert_eq!(mirror.echo(7).await, Ok(7));
+}
+
+#[tokio::test(start_paused = true)]
+async fn ask_that_returns_its_reply_can_take_another_reply_type() {
+    use partial_names::*;
+
+    let archive = ArchiveClient::from(System::new("test").spawn(Archive));
+    assert_eq!(archive.store(job::Reply(1)).await, Ok(1));
+    assert_eq!(archive.check(job::Reply(2)).await, Ok(2));
+}
+
 mod unusual_signatures {
     //! Tests signatures whose generics or types are only partly those of a message.
 
