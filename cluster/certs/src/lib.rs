@@ -221,8 +221,8 @@ const CLUSTER_DEFAULT: &str = "dev";
 
 /// Creates the files of a [`Plan`] that do not exist yet, and returns their paths.
 ///
-/// A node that has a certificate is skipped, even without its key, which may have been moved to
-/// that node. To replace a lost key, remove the certificate too.
+/// A node that has a certificate is skipped. If its key is missing, the function logs a warning. To
+/// replace a lost key, remove the certificate too.
 ///
 /// If `gossip.key` is missing beside node certificates, the function creates a new key and logs a
 /// warning, because the running nodes do not have that key.
@@ -343,11 +343,12 @@ pub fn write(plan: &Plan) -> Result<Vec<PathBuf>, CertsError> {
     let mut spread = spread::Spread::of(&plan.dir);
     for identity in identities {
         let node = &identity.node;
+        let key_file = format!("{node}-key.pem");
         if in_dir(&format!("{node}.pem")).exists() {
+            warn_if_node_key_is_lost(&in_dir(&key_file));
             continue;
         }
         let days = spread.next(plan.days);
-        let key_file = format!("{node}-key.pem");
         let issued = match read_if_there(&in_dir(&key_file))? {
             // The key is left from an interrupted run, or its certificate was removed for renewal.
             Some(key) => {
@@ -444,6 +445,19 @@ fn warn_if_gossip_key_is_lost(dir: &Path, cluster: &str) {
             "created a new gossip key beside existing node certificates; a node with this key cannot \
              join the nodes that use the previous one, so copy the file from one of them unless you \
              are replacing the key"
+        );
+    }
+}
+
+/// Logs a warning if the key of a node that has a certificate is missing.
+///
+/// This is not an error, because an operator may have moved the key to that node.
+fn warn_if_node_key_is_lost(key: &Path) {
+    if !key.exists() {
+        tracing::warn!(
+            path = %key.display(),
+            "the private key of an existing node certificate is missing, and was not created; unless \
+             the node has it, restore the key, or remove the certificate so that both are created"
         );
     }
 }

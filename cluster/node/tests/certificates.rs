@@ -78,6 +78,24 @@ fn new_gossip_key_beside_existing_certificates_is_reported() {
 }
 
 #[test]
+fn certificate_without_its_key_is_kept_and_reported() {
+    let logs = LogCapture::start(tracing::Level::WARN);
+    let dir = temp_dir();
+    let dir = dir.path();
+    write(dir, None, &["a", "b"]).unwrap();
+    fs::remove_file(dir.join("a-key.pem")).unwrap();
+
+    // The key of a node outside the plan may have been moved to that node.
+    write(dir, None, &["b", "c"]).unwrap();
+    assert_eq!(logs.lines().len(), 0);
+
+    assert!(write(dir, None, &["a", "b"]).unwrap().is_empty());
+    let lines = logs.lines();
+    assert_eq!(lines.len(), 1);
+    assert!(format!("{lines:?}").contains("a-key.pem"), "{lines:?}");
+}
+
+#[test]
 fn empty_file_is_rejected_before_anything_is_written() {
     for file in ["gossip.key", "a.pem"] {
         let dir = temp_dir();
