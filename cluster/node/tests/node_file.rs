@@ -18,6 +18,7 @@ use treewarden_cluster::{
     transport::Credentials,
 };
 use treewarden_test_support::{TempDir, temp_dir};
+use treewarden_testkit::LogCapture;
 
 /// A temporary directory with the key and the certificates of the nodes `a` and `b`.
 struct Folder(
@@ -637,4 +638,16 @@ fn legacy_encoding_is_rejected_with_the_line_and_a_remedy() {
     for part in ["node.toml", "line 3", "save the file as UTF-8"] {
         assert!(said.contains(part), "{said}");
     }
+}
+
+#[test]
+fn mistyped_partition_role_is_accepted_with_a_warning() {
+    let warnings = |role: &str| {
+        let logs = LogCapture::start(tracing::Level::WARN);
+        let text = format!("cluster = 'prod'\nnode = 'a'\npartition.role = '{role}'");
+        NodeConfig::from_toml(&text).unwrap();
+        logs.lines().len()
+    };
+    assert_eq!(["a,b", "a;b", " a", "a ", ""].map(warnings), [1; 5]);
+    assert_eq!(["orders", "order desk"].map(warnings), [0; 2]);
 }

@@ -19,7 +19,7 @@ pub use error::{NodeFileError, Wrong};
 pub(super) use reload::{Kept, Origin};
 pub(super) use values::address;
 
-use self::values::{bytes, names, switch};
+use self::values::{bytes, is_mistyped, names, switch};
 use super::{ConsensusSettings, NodeConfig, consensus::VOTERS_BOUND};
 use crate::{
     agent::{Preset, Rejoin, Seed},
@@ -40,6 +40,8 @@ use crate::{
 
 /// The description of an address in error messages.
 const ADDR: &str = "an address with a port, such as \"10.0.0.1:7946\"";
+/// An example of a valid role. Its space allows a role to have several words.
+const ROLE: &str = "a role";
 const DURATION_MAX: Duration = Duration::from_secs(30 * 24 * 3600);
 const POSITIVE: RangeInclusive<Duration> = Duration::from_millis(1)..=DURATION_MAX;
 const ZERO_OR_MORE: RangeInclusive<Duration> = Duration::ZERO..=DURATION_MAX;
@@ -277,9 +279,7 @@ fn secrets(
 fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
     let mut metadata = Metadata {
         zone: section.string("zone")?.unwrap_or_default(),
-        // The last argument is an example of a valid name. Its space allows a role to have several
-        // words.
-        roles: names(&mut section, "roles", "a role")?.unwrap_or_default(),
+        roles: names(&mut section, "roles", ROLE)?.unwrap_or_default(),
         values: section.pairs("values")?.into_iter().flatten().collect(),
         ..Metadata::default()
     };
@@ -324,6 +324,19 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
 
     section.finish()?;
     Ok(metadata)
+}
+
+/// Logs a warning if the role of the partition policy is empty, or if `metadata.roles` would reject
+/// it. This is not an error, because a program can give its members any role in code.
+fn warn_if_mistyped(role: &str) {
+    if role.is_empty() || is_mistyped(role, ROLE) {
+        tracing::warn!(
+            role = ?role,
+            "partition.role is empty, or has a separator or surrounding blanks; the policy counts \
+             only members with exactly this role, so name one role, or omit the field to count all \
+             members"
+        );
+    }
 }
 
 /// Overrides the preset's values in `config` with those that the `membership` section has.
@@ -567,7 +580,9 @@ fn partition(
     // A field that the policy does not use stays unread, so that `finish` rejects it.
     let role = match policy {
         Policy::DownAll | Policy::DownAfter => None,
-        _ => section.string("role")?,
+        _ => section
+            .string("role")?
+            .inspect(|role| warn_if_mistyped(role)),
     };
     // Applies the role, if there is one, to each policy in the `match` below.
     macro_rules! with_role {

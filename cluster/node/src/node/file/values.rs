@@ -58,11 +58,7 @@ pub(super) fn names(
     like: &str,
 ) -> Result<Option<Vec<String>>, Error> {
     let names = section.strings(name)?;
-    let is_separator = |c: char| (c == ',' || c == ';' || c.is_whitespace()) && !like.contains(c);
-    let is_mistyped = |item: &&String| {
-        item.contains(is_separator) || (item.trim() != *item && like.trim() == like)
-    };
-    match names.iter().flatten().find(is_mistyped) {
+    match names.iter().flatten().find(|item| is_mistyped(item, like)) {
         Some(item) => Err(section.invalid(
             name,
             format_args!("a list with {item:?}"),
@@ -70,4 +66,10 @@ pub(super) fn names(
         )),
         None => Ok(names),
     }
+}
+
+/// Returns whether a name has a separator or surrounding blanks, which the example `like` lacks.
+pub(super) fn is_mistyped(name: &str, like: &str) -> bool {
+    let is_separator = |c: char| (c == ',' || c == ';' || c.is_whitespace()) && !like.contains(c);
+    name.contains(is_separator) || (name.trim() != name && like.trim() == like)
 }
