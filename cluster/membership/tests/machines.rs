@@ -397,6 +397,27 @@ fn vote_completes_while_metadata_keeps_changing() {
 }
 
 #[test]
+fn member_that_missed_a_refutation_declares_no_member_down() {
+    let mut cluster = Cluster::of(5);
+    let id = cluster.machines[4].id().clone();
+    cluster.stopped = vec![4];
+    while cluster.seen_by(0, 4) != State::Unreachable {
+        cluster.run(STEP);
+    }
+
+    // The member 0 has the votes of the others, and is cut off when its verdict becomes due.
+    cluster.run(3 * SECOND);
+    cluster.cut_off = vec![0];
+    cluster.stopped.clear();
+    cluster.run(SECOND * 22 / 10);
+    assert_eq!(cluster.seen_by(1, 4), State::Alive);
+
+    cluster.heal();
+    assert_eq!(*cluster.machines[4].id(), id);
+    assert_eq!(cluster.seen_by(0, 4), State::Alive);
+}
+
+#[test]
 fn member_stays_in_touch_when_a_minority_crashes() {
     for delay in 0..20 {
         let mut cluster = Cluster::of(9);

@@ -7,14 +7,17 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use treewarden_cluster::membership::{Machine, Rng, State};
+use treewarden_cluster::membership::{DownReason, Event, Machine, Rng, State};
 use treewarden_cluster::partition::{
     DownAfter, DownAll, KeepMajority, KeepOldest, PartitionPolicy, StaticQuorum,
 };
-use treewarden_test_simulators::sim::formed::{Policy, formed_under, run_for, run_until_true};
+use treewarden_test_simulators::sim::formed::{
+    Policy, formed_under, run_for, run_until_true, told,
+};
 use treewarden_test_simulators::sim::{Fault, Scenario, World, keep_majority};
 use treewarden_test_support::soak;
 
+const MS: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);
 /// The time in which all sides of a partition decide, and downed nodes rejoin if they can.
 const SETTLING: Duration = Duration::from_secs(20);
@@ -279,4 +282,103 @@ fn restart_of_two_nodes_revives_those_outside_the_latest_view() {
         world.commit(Fault::Start(node));
     }
     heal(&mut world);
+}
+
+/// Returns the first member that declares another one down in the next seconds, and its delay. A
+/// second world with the same history reaches that verdict at the same time.
+fn first_verdict(mut world: World) -> (usize, Duration) {
+    let since = world.now();
+    run_for(&mut world, SECOND * 10);
+    let is_verdict = |event: &Event| match event {
+        Event::MemberDown {
+            id,
+            reason,
+            decider,
+        } => *reason == DownReason::Policy && *decider != id.name,
+        _ => false,
+    };
+    told(&world, since, is_verdict)[0]
+}
+
+/// Splits a cluster into the smallest majority and the rest. A member of the majority takes the
+/// sides of `route` in turn, starting at most `leads.end` and at least `leads.start` before the
+/// verdict. Side 0 is the majority, and side 1 the rest.
+fn assert_one_side_runs_after_a_move(route: &[usize], leads: std::ops::Range<Duration>) {
+    for seed in treewarden_test_support::seeds::seeds(soak(12, 150)) {
+        let mut rng = Rng::new(seed);
+        let nodes = [5, 5, 7, 9][rng.below(4)];
+        let policy: Policy = [keep_majority, static_quorum][rng.below(2)];
+        let (winners, losers): (Vec<_>, Vec<_>) = (0..nodes).partition(|node| *node <= nodes / 2);
+
+        // Without this link, the mover lacks a vote, and cannot reach the verdict on its own.
+        let mover = nodes / 2;
+        let lacks_link = rng.chance(0.75);
+        let split = || {
+            let mut world = formed_under(policy, nodes, seed);
+            world.commit(Fault::split(&winners, &losers));
+            if lacks_link {
+                world.commit(Fault::split(&[mover], &[0]));
+            }
+            world
+        };
+
+        // Short leads, of less than a round trip, are as likely as long ones.
+        let (_, verdict_after) = first_verdict(split());
+        let lead = leads.start + rng.duration_below(leads.end - leads.start) / (1 << rng.below(14));
+        let mut world = split();
+        run_for(&mut world, verdict_after - lead);
+
+        let mut sides: Vec<_> = (0..nodes).map(|node| usize::from(node > mover)).collect();
+        for side in route {
+            sides[mover] = *side;
+            let in_touch = shift(&mut world, &sides);
+            assert!(
+                in_touch.len() <= 1,
+                "{}\nseed {seed}: {sides:?}, {lead:?} before the verdict",
+                world.trace
+            );
+        }
+        heal(&mut world);
+    }
+}
+
+#[test]
+fn voter_that_misses_the_verdict_does_not_revive_the_losers() {
+    assert_one_side_runs_after_a_move(&[2, 1], Duration::from_nanos(1)..MS * 500);
+}
+
+/// The losers may still be up. The shortest lead is the duration of a ballot.
+#[test]
+fn member_that_moves_before_the_verdict_counts_for_one_side() {
+    assert_one_side_runs_after_a_move(&[1], MS * 10..MS * 500);
+}
+
+#[test]
+fn member_that_misses_a_refutation_declares_no_member_down() {
+    for seed in treewarden_test_support::seeds::seeds(soak(12, 150)) {
+        let mut rng = Rng::new(seed);
+        let nodes = 5 + rng.below(8);
+        let policy: Policy = [keep_majority, static_quorum, keep_oldest][rng.below(3)];
+        let lost = nodes - 1;
+        let all_but = |node| Vec::from_iter((0..nodes).filter(|other| *other != node));
+        let paused = || {
+            let mut world = formed_under(policy, nodes, seed);
+            world.commit(Fault::Stop(lost));
+            world
+        };
+
+        // The first decider misses the recovery, and is back soon after its verdict was due.
+        let (decider, verdict_after) = first_verdict(paused());
+        let mut world = paused();
+        let id = world.processes[lost].alive().unwrap().id().clone();
+        let lead = MS * 200 + rng.duration_below(MS * 200);
+        run_for(&mut world, verdict_after - lead);
+        world.commit(Fault::split(&[decider], &all_but(decider)));
+        world.commit(Fault::Continue(lost));
+        run_for(&mut world, lead + MS * 20);
+
+        heal(&mut world);
+        let recovered = world.processes[lost].alive().unwrap();
+        assert_eq!(*recovered.id(), id, "{}\nseed {seed}", world.trace);
+    }
 }

@@ -24,6 +24,9 @@
 //! Otherwise both sides would count a member that is in contact with both. If the vote is
 //! undecided, the silent members are pinged.
 //!
+//! A vote can become outdated, because a lost member recovers or the voter changes sides. Before a
+//! member declares others down or requests the lease, it therefore pings the voters once more.
+//!
 //! Members that joined after the first loss do not vote. Otherwise a process could be counted on
 //! one side, crash, restart on the other side, and be counted again.
 //!
@@ -104,6 +107,10 @@ pub enum Undecided {
 pub trait PartitionPolicy: Debug + Send {
     /// Returns the verdict for a view. It is called again after each wait and each change of the
     /// members, their reachability or their roles.
+    ///
+    /// [`Verdict::DownUnreachable`] and [`Verdict::AskLease`] are applied only if a second call
+    /// returns the same verdict. In its view, the other members are silent until they have confirmed
+    /// the view in response to a new ping.
     ///
     /// A member that is down also calls it before it rejoins with a majority of downed members. It
     /// passes a long stable view of that majority, and then the view of the other members. The

@@ -33,8 +33,8 @@ pub struct View {
     /// The deciding member, and the members that have responded since the last change and have the
     /// same view.
     pub reachable: Vec<Peer>,
-    /// Members that are not suspected, but have not confirmed this view since the last change. They
-    /// may be lost but not yet detected.
+    /// Members that are not suspected, but have not confirmed this view since the last change, or
+    /// for the pending verdict. They may be lost but not yet detected.
     pub silent: Vec<Peer>,
     /// Members that joined after the first unreachable member was lost. They do not vote, so that a
     /// process cannot be counted on both sides by restarting. Losses from before the start of the

@@ -72,6 +72,9 @@ pub(super) struct Member {
     /// Whether the host reported that the process is gone. Set only while the member is
     /// unreachable.
     pub(super) refused: bool,
+    /// Whether the local member has voted in a ballot to declare this boot down, and has not seen it
+    /// reachable since.
+    pub(super) is_voted_out: bool,
     /// The number of recoveries from a suspicion since the member was last stable for a long time.
     pub(super) returns: u8,
     /// When the member entered its current state.
@@ -284,6 +287,7 @@ impl Table {
             answered_at: None,
             answers_by_stream_alone: false,
             refused: false,
+            is_voted_out: false,
             returns: 0,
             since: now.into(),
             known_since: now.into(),
@@ -328,6 +332,7 @@ impl Table {
             member.answered_at = None;
             member.answers_by_stream_alone = false;
             member.refused = false;
+            member.is_voted_out = false;
             member.since = now.into();
             member.known_since = now.into();
         });
@@ -347,6 +352,9 @@ impl Table {
             }
             if claim.state() != State::Unreachable {
                 member.refused = false;
+            }
+            if claim.state().is_reachable() {
+                member.is_voted_out = false;
             }
             if claim.state() != State::Suspect {
                 member.suspicion = None;

@@ -300,6 +300,7 @@ impl Machine {
         self.timers.clear_all();
         self.probes.clear();
         self.relays.clear();
+        self.ballot = None;
         self.sync = super::AntiEntropy::default();
         self.contacts.spoke_with_somebody = false;
         self.gossiped_at = None;

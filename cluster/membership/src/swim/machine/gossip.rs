@@ -82,6 +82,7 @@ impl Machine {
         Some(Standing {
             is_provisional: self.knows_too_few() && !self.policy.is_advisory(),
             has_former_view: self.former_view.size > 0,
+            is_ballot: self.ballot.is_some() && matches!(body, Body::Ping { .. }),
             roster: (self.unreachable_count() > 0).then(|| self.roster()),
         })
     }

@@ -313,6 +313,7 @@ impl Machine {
 
     fn unreachable_changed(&mut self) {
         self.unreachable_changed_at = self.now;
+        self.ballot = None;
         self.lease.forget();
         self.timers.set(Timer::Policy, self.now);
     }
@@ -487,6 +488,7 @@ impl Machine {
             reason,
             decider.clone(),
             self.last_view(),
+            self.voted_out(),
             self.id.boot,
             steady_for,
         );

@@ -1,6 +1,7 @@
 //! The state and the main entry points of the SWIM state machine. Each submodule implements one
 //! part of the protocol.
 
+mod ballot;
 mod commands;
 mod contact;
 mod flapping;
@@ -40,6 +41,7 @@ use super::timers::{Due, RunningClock, Timer, Timers};
 use super::wire::Versions;
 use crate::partition::PartitionPolicy;
 
+use ballot::Ballot;
 pub use commands::CommandError;
 pub use commands::check_record;
 use contact::Contacts;
@@ -94,6 +96,7 @@ pub struct Machine {
     sync: AntiEntropy,
     gossiped_at: Option<Duration>,
     unreachable_changed_at: Duration,
+    ballot: Option<Ballot>,
     lease: Lease,
     questions: Questions,
     roll_call: RollCall,
@@ -168,6 +171,7 @@ impl Machine {
             sync: AntiEntropy::default(),
             gossiped_at: None,
             unreachable_changed_at: now,
+            ballot: None,
             lease: Lease::default(),
             questions: Questions::default(),
             roll_call: RollCall::default(),

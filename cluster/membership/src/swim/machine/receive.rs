@@ -89,6 +89,7 @@ impl Machine {
         // Any sender gets an ack, but only a recognized member can make this one work for it.
         match &packet.body {
             Body::Ping { seq } => {
+                self.remember_vote(received);
                 let is_downed = packet.header.phase == Phase::Downed;
                 let extras = Extras {
                     own_record: packet.header.introduce,
@@ -100,6 +101,7 @@ impl Machine {
             Body::Ack { seq } => {
                 if let Some(slot) = sender {
                     self.note_answer(slot, *seq);
+                    self.count_vote(*seq, received);
                 }
 
                 // A conversation means that the packet came over a TCP stream. Such an ack prevents

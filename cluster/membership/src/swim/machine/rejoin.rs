@@ -11,6 +11,10 @@
 //!   continued with a majority of the old view has removed the losing side from its own. The losing
 //!   side therefore stays a minority, even if members of the other side move to it.
 //!
+//! A member that has voted in a [ballot](super::ballot), but has not received the verdict, cannot
+//! tell whether its side has continued with the smaller view. It therefore must prevail in both
+//! views, and does not support the members that it has voted out.
+//!
 //! Some policies let a minority continue. A majority of votes therefore revives the cluster only if
 //! the policy does not prefer the missing members. A lease cannot settle that, because the side
 //! that has won it does not renew it. Under a lease policy, no member may be missing.
@@ -27,7 +31,7 @@
 //! Under an [advisory](crate::partition::Advisory) policy, the member rejoins at once instead. It
 //! may be the voter that the others need for a majority.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -111,6 +115,8 @@ pub(super) struct Downed {
     pub(super) decider: NodeName,
     /// The members whose votes count.
     last_view: FormerView,
+    /// The members that a verdict may have removed from that view, with this member's vote.
+    voted_out: BTreeSet<NodeName>,
     /// The greatest known boot with this member's name.
     pub(super) boot_seen: BootUid,
     /// When it last learned that a process with its name and a greater boot is running.
@@ -135,6 +141,7 @@ impl Downed {
         reason: DownReason,
         decider: NodeName,
         last_view: FormerView,
+        voted_out: BTreeSet<NodeName>,
         boot: BootUid,
         steady_for: Duration,
     ) -> Self {
@@ -142,6 +149,7 @@ impl Downed {
             reason,
             decider,
             last_view,
+            voted_out,
             boot_seen: boot,
             other_lived_at: None,
             sponsor: None,
@@ -227,7 +235,9 @@ impl Machine {
         let is_own_majority = downed.last_view.size == 1;
 
         // To another member that is down, the ack is a vote.
-        let may_ack = packet.header.phase != Phase::Downed || downed.last_view.has(&sender.name);
+        let may_vote =
+            downed.last_view.has(&sender.name) && !downed.voted_out.contains(&sender.name);
+        let may_ack = packet.header.phase != Phase::Downed || may_vote;
         match packet.body {
             Body::Ping { seq } if may_ack => {
                 self.send(from, None, &Body::Ack { seq }, Extras::default());
@@ -291,8 +301,8 @@ impl Machine {
         }
     }
 
-    /// Returns whether the voters are a majority of the last view, and the policy does not prefer
-    /// the other members.
+    /// Returns whether the voters are a majority of the last view, and prevail in it both with and
+    /// without the members that this one has voted out.
     fn may_revive(&self) -> bool {
         let Life::Downed(downed) = &self.life else {
             return false;
@@ -306,15 +316,30 @@ impl Machine {
         if votes * 2 <= last_view.size {
             return false;
         }
-        if heard.len() == last_view.members.len() || self.policy.is_advisory() {
+
+        let members = last_view.members.values();
+        let is_kept = |peer: &&Peer| !downed.voted_out.contains(&peer.id.name);
+        let kept = members.clone().filter(is_kept);
+        self.prevails_in(members.collect(), heard) && self.prevails_in(kept.collect(), heard)
+    }
+
+    /// Returns whether the missing members of a view cannot have continued with it, in competition
+    /// with the voters. `others` is the view without this member.
+    fn prevails_in(&self, others: Vec<&Peer>, heard: &BTreeMap<NodeName, Heard>) -> bool {
+        let is_complete = others.iter().all(|peer| heard.contains_key(&peer.id.name));
+        if is_complete || self.policy.is_advisory() {
             return true;
         }
 
         // A restarted process belongs to the rest here, because it may have helped the rest to win.
         let has_voted = |peer: &Peer| heard.get(&peer.id.name).is_some_and(|heard| heard.is_vote);
-        let members = last_view.members.values().cloned();
-        let (mut voters, rest): (Vec<_>, Vec<_>) = members.partition(has_voted);
+        let (mut voters, rest): (Vec<_>, Vec<_>) = others.into_iter().cloned().partition(has_voted);
         voters.insert(0, self.own_peer());
+
+        // A majority can revive itself, even if the policy has declared it down.
+        if rest.len() > voters.len() {
+            return false;
+        }
 
         // If the policy keeps neither side, no cluster is left that the voters could compete with.
         self.verdict_for(&voters, &rest) == Verdict::DownUnreachable
@@ -345,6 +370,13 @@ impl Machine {
             members,
             sponsor: None,
         }
+    }
+
+    /// Returns the names of the members that this one has voted out.
+    pub(super) fn voted_out(&self) -> BTreeSet<NodeName> {
+        let members = self.table.iter().map(|(_, member)| member);
+        let voted_out = members.filter(|member| member.is_voted_out);
+        voted_out.map(|member| member.id.name.clone()).collect()
     }
 
     /// Returns whether this live member supports the rejoin of a downed one, as a sponsor or with

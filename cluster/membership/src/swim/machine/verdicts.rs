@@ -10,13 +10,13 @@ use crate::swim::table::{Group, Member, RowIndex, roster_digest};
 use crate::swim::timers::{Moment, Timer};
 
 /// The minimum delay before the policy is consulted again.
-const WAIT_LEAST: Duration = Duration::from_millis(1);
+pub(super) const WAIT_LEAST: Duration = Duration::from_millis(1);
 /// The maximum delay before the policy is consulted again.
 const WAIT_MOST: Duration = Duration::from_secs(24 * 3600);
 /// A time that exceeds every stability window, and that a policy can still calculate with.
 const LONG_STABLE: Duration = Duration::from_secs(u32::MAX as u64);
 /// The maximum number of silent members that are pinged at once.
-const ASKED_AT_ONCE: usize = 32;
+pub(super) const ASKED_AT_ONCE: usize = 32;
 /// In clusters up to this size, every member pings, so that a slow oldest member causes no delay.
 const ASK_EACH_OTHER_BELOW: usize = 32;
 
@@ -77,10 +77,18 @@ impl Machine {
         }
 
         let view = self.view();
+        let verdict = self.policy.decide(&view);
+
+        // These verdicts end the boots of other members, so they must not rest on old votes.
+        let needs_ballot = matches!(verdict, Verdict::DownUnreachable | Verdict::AskLease);
+        if needs_ballot && !self.is_carried(verdict, &view) {
+            return self.continue_ballot();
+        }
+        self.ballot = None;
 
         // Only `Ask` and `WaitFor` set the timer. After the other verdicts, the policy runs again
         // when the members or the unreachable ones change, or the result of the lease request arrives.
-        match self.policy.decide(&view) {
+        match verdict {
             // The policy needs more members to confirm the current view. `call_the_roll` pings
             // those that have not, and the policy runs again after they had time to respond.
             Verdict::Ask => {

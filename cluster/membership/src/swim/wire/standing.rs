@@ -8,6 +8,7 @@ use super::primitives::Reader;
 const FLAG_PROVISIONAL: u8 = 0b01;
 const FLAG_ROSTER: u8 = 0b10;
 const FLAG_FORMER_VIEW: u8 = 0b100;
+const FLAG_BALLOT: u8 = 0b1000;
 
 /// The sender's standing in its cluster, for rejoins and for the vote of a partition policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,6 +19,8 @@ pub(crate) struct Standing {
     /// Whether the sender has rejoined, and still applies its previous view. A process that has
     /// restarted does not know that view.
     pub(crate) has_former_view: bool,
+    /// Whether the response to this ping is a vote to declare the unreachable members down.
+    pub(crate) is_ballot: bool,
     /// The fingerprint of the members, their reachability and their roles. It is sent only while a
     /// member is unreachable.
     pub(crate) roster: Option<u32>,
@@ -36,7 +39,8 @@ impl Standing {
         } else {
             0
         };
-        out.push(provisional | roster | former_view);
+        let ballot = if self.is_ballot { FLAG_BALLOT } else { 0 };
+        out.push(provisional | roster | former_view | ballot);
         out.extend(self.roster.into_iter().flat_map(u32::to_le_bytes));
     }
 
@@ -50,6 +54,7 @@ impl Standing {
         Some(Self {
             is_provisional: flags & FLAG_PROVISIONAL != 0,
             has_former_view: flags & FLAG_FORMER_VIEW != 0,
+            is_ballot: flags & FLAG_BALLOT != 0,
             roster,
         })
     }
@@ -89,6 +94,7 @@ mod tests {
                 let standing = Some(Standing {
                     is_provisional,
                     has_former_view,
+                    is_ballot: roster.is_some(),
                     roster,
                 });
                 let bytes = PacketWriter::with_standing(&header, &body, standing, 100).finish();
