@@ -22,7 +22,8 @@ pub enum RemoteTellError<M> {
     /// The remote mailbox has no credit left, or the link's queue is full.
     /// [`tell`](super::RemoteRef::tell) waits in these cases, and returns this error only at
     /// [`channels_max`](super::LinkConfig::channels_max), or at
-    /// [`asks_max`](super::LinkConfig::asks_max) if the message contains a reply.
+    /// [`asks_max`](super::LinkConfig::asks_max) if the message contains a reply. It also returns
+    /// it in a deadlock across nodes, once the mailbox has used up its overdraft.
     #[error("the remote mailbox or the link is full; the message was not sent")]
     Full(M),
     /// The encoded message exceeds the size limit of the link.

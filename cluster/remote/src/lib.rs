@@ -67,6 +67,8 @@ pub use error::{ExposeError, RemoteAskError, RemoteTellError, UnknownTarget};
 pub use frame::{OpenRefusal, Refusal};
 #[doc(hidden)]
 pub use inbound::endpoint;
+#[doc(hidden)]
+pub use inbound::overdraft::Overdraft;
 pub use lane::Lane;
 #[doc(hidden)]
 pub use links::Shared as LinksShared;
@@ -79,6 +81,6 @@ pub use outbound::monitor::RemoteMonitor;
 #[doc(hidden)]
 pub use outbound::peer::Awaiting;
 pub use reference::acknowledged::{DeliveryError, RemoteDelivery};
-#[doc(hidden)]
-pub use reference::repeatable;
 pub use reference::{RemoteAsk, RemoteRef, RemoteTell};
+#[doc(hidden)]
+pub use reference::{link_wait::LinkWait, repeatable};

@@ -12,6 +12,7 @@
 //! | [`HeldRoots`] | cluster nodes that outlive the trees of a program |
 //! | [`Intake`] | remote senders that a drain waits for |
 //! | [`noting_drains`] | retries that outlast the drain of an actor |
+//! | [`waits`] | deadlocks across nodes |
 //! | [`routing`] | routers whose targets are not local actors |
 //! | [`DirectTell`], [`Withdrawal`] | blocking tells through a name or a router |
 //! | `wire` | replies that travel to other nodes; postcard with a limit on nesting |
@@ -63,7 +64,14 @@ pub mod routing {
     };
 }
 
-pub use crate::actor::deadlock::{can_be_awaited, on_behalf_of_caller, until_awaited_by};
+pub use crate::actor::deadlock::on_behalf_of_caller;
+
+/// The waits that leave a system, for the search for deadlocks across nodes.
+pub mod waits {
+    pub use crate::actor::deadlock::external::{
+        Describe, Ending, ExternalWait, FoundWait, Inspected, Reporting, Subject,
+    };
+}
 
 /// Lightweight actors whose handlers are polled inside an ordinary actor's handler. Each of their
 /// handlers gets the same runtime support as an ordinary handler.

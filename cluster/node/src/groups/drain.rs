@@ -304,7 +304,7 @@ async fn flush_member(
     }
 }
 
-fn note_without_flush(directory: &Directory, member: &NodeId) {
+pub(super) fn note_without_flush(directory: &Directory, member: &NodeId) {
     directory.with(|state| {
         let replica = &state.replica;
         let stays = |other: &NodeId| other != member && replica.is_reachable(other);

@@ -60,17 +60,7 @@ pub(super) struct State {
 
 struct LocalSingleton {
     target: String,
-    phase: SingletonPhase,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum SingletonPhase {
-    /// It starts or runs.
-    Active,
-    /// It has withdrawn its name, and handles its remaining calls.
-    HandingOver,
-    /// It stops without waiting for further messages.
-    Finished,
+    has_withdrawn: bool,
 }
 
 impl State {
@@ -133,7 +123,8 @@ impl State {
 /// A local singleton that does not hold its name now.
 pub(super) struct Nameless<M> {
     pub(super) actor: ActorRef<M>,
-    pub(super) phase: SingletonPhase,
+    /// Whether it has withdrawn its name, and handles its remaining calls.
+    pub(super) has_withdrawn: bool,
 }
 
 struct MarkedTree {
@@ -437,14 +428,16 @@ impl ClusterGroups {
         let record = |state: &mut State, target: &str| {
             let singleton = LocalSingleton {
                 target: target.to_owned(),
-                phase: SingletonPhase::Active,
+                has_withdrawn: false,
             };
             state.singletons.insert(name.to_owned(), singleton);
             Ok(())
         };
 
         // The registration of the name reports the same error.
-        let _ = self.enter(actor, record);
+        if self.enter(actor, record).is_ok() {
+            self.divert_during_start(name, self.address(actor));
+        }
     }
 
     /// Removes the name of a singleton that is about to stop. The next holder waits for that stop, so
@@ -456,7 +449,7 @@ impl ClusterGroups {
             if state.locals.contains_key(&target) {
                 let singleton = LocalSingleton {
                     target,
-                    phase: SingletonPhase::HandingOver,
+                    has_withdrawn: true,
                 };
                 state.singletons.insert(name.to_owned(), singleton);
             }
@@ -464,12 +457,19 @@ impl ClusterGroups {
         self.unregister(name);
     }
 
-    /// Records the end of a singleton's handover. No other actor's tell goes to it from now on.
-    #[doc(hidden)]
-    pub fn finish_singleton(&self, name: &str) {
-        if let Some(singleton) = self.directory.locked().singletons.get_mut(name) {
-            singleton.phase = SingletonPhase::Finished;
-        }
+    /// Returns the target of the local singleton with this name, unless it is gone.
+    pub(super) fn singleton_target(&self, name: &str) -> Option<String> {
+        Some(self.directory.locked().singletons.get(name)?.target.clone())
+    }
+
+    /// Returns whether a local singleton has yet to get its name, and can still get it.
+    pub(super) fn is_starting(&self, name: &str, target: &str) -> bool {
+        let has_links = self.directory.links().is_some();
+        let state = self.directory.locked();
+        let is_expected = |one: &LocalSingleton| one.target == target && !one.has_withdrawn;
+        has_links
+            && state.singletons.get(name).is_some_and(is_expected)
+            && state.replica.local_claimant(name) != Some(target)
     }
 
     /// Returns the local singleton that is about to get this name or has withdrawn it, unless it is
@@ -477,13 +477,13 @@ impl ClusterGroups {
     pub(super) fn local_singleton<M: RemoteMessage>(&self, name: &str) -> Option<Nameless<M>> {
         let state = self.directory.locked();
         let singleton = state.singletons.get(name)?;
-        let phase = singleton.phase;
+        let has_withdrawn = singleton.has_withdrawn;
         let local: Arc<dyn Any> = state.locals.get(&singleton.target)?.actor.clone();
         drop(state);
 
         Some(Nameless {
             actor: local.downcast_ref().cloned()?,
-            phase,
+            has_withdrawn,
         })
     }
 
@@ -650,8 +650,14 @@ impl ClusterGroups {
     }
 
     pub(crate) fn reference<M: RemoteMessage>(&self, found: &Found) -> Option<ClusterRef<M>> {
+        self.reference_at(&found.address)
+    }
+
+    pub(super) fn reference_at<M: RemoteMessage>(
+        &self,
+        address: &Address,
+    ) -> Option<ClusterRef<M>> {
         let links = self.directory.links()?;
-        let address = &found.address;
         if links.id() == address.node {
             let local: Arc<dyn Any> = {
                 let state = self.directory.locked();

@@ -28,6 +28,7 @@
 mod ask;
 pub(crate) mod calls;
 mod change;
+pub(crate) mod cycles;
 pub(crate) mod drain;
 mod entry;
 #[cfg(feature = "fuzzing")]

@@ -52,6 +52,7 @@ pub(crate) async fn run(
     members: impl Look,
 ) {
     let began = Instant::now();
+    let mut backlogs = super::cycles::BacklogWatch::new();
     while let Some((me, metadata, members)) = members.look() {
         let (transmits, differs) = directory.with(|state| {
             let replica = &mut state.replica;
@@ -84,6 +85,9 @@ pub(crate) async fn run(
             directory.touch();
         }
         send(&directory, transmits);
+
+        // This loop runs at least once in each interval of anti-entropy, so the check needs no timer.
+        backlogs.check_if_due(&directory);
 
         // This is read after `send`, which can mark members as lagging and thus change the timeout.
         let due = directory.with(|state| state.replica.poll_timeout());

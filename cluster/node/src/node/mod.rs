@@ -299,6 +299,7 @@ impl Node {
             .start(system, &links, "node/directory", groups::TARGET)
             .expect("nothing is exposed yet");
         groups::drain::serve(&links, &directory);
+        groups::cycles::serve(&links, &directory);
 
         let has_joined = readiness.has_joined.subscribe();
         let elections = Elections::new(system, &cluster, &agent, founds, has_joined);

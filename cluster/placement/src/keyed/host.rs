@@ -110,6 +110,10 @@ pub(super) async fn serve<M: RemoteMessage>(
         bucket.is_some_and(|bucket| bucket.actors.is_current(key))
     };
     node.groups().hint_own_key(name, Arc::new(is_own_key));
+    let weak = Arc::downgrade(&host);
+    let actor_of_key = move |key: &str| weak.upgrade()?.bucket_of(key)?.actors.inspected(key);
+    node.groups()
+        .hint_actor_of_key(name, Arc::new(actor_of_key));
 
     // The name of a bucket may still be visible at its previous holder.
     let _name_precedence = node

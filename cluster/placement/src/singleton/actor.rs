@@ -5,6 +5,7 @@
 
 use std::{
     fmt,
+    pin::pin,
     sync::{Arc, OnceLock},
     time::Duration,
 };
@@ -76,13 +77,11 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   for up to 2 of those seconds. Its stop waits for the other tasks, but drops their results. To
 ///   handle those too, [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also
 ///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
-/// - Once the name is withdrawn, other actors' calls wait for the next holder. If the old holder
-///   waits for such a caller on its own node, that caller's tell goes to the old holder. If the
-///   caller asks, is the actor of a key, or runs on another node, the handover exceeds its time.
-///   Such a caller should return its results in its reply.
+/// - Once the name is withdrawn, other actors' calls wait for the next holder. If the old holder's
+///   handler waits for such a caller, on any node, that caller's tell goes to the old holder. Its
+///   ask does not, so the handover then exceeds its time.
 /// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
-///   They can therefore tell each other while they finish their calls. Singletons of two nodes that
-///   stop at the same time can do so only until both have withdrawn their names.
+///   They can therefore tell each other while they finish their calls.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
 ///   own node, because such a tell goes directly into the mailbox. Its caller then gets `NoReply`.
 ///   To pass on a request whose reply the singleton defers, ask the singleton and relay the answer.
@@ -330,15 +329,14 @@ impl NameHolder {
                 "the restart of the singleton's actor failed permanently, so this node ends its term"
             ),
         }
-        self.node.groups().finish_singleton(&self.name);
         Ok(())
     }
 
     /// Lets the actor work off its backlog while it still has its name, for at most
     /// [`IDLE_WAIT_TIMEOUT`].
     ///
-    /// Without the name, callers on other nodes wait for the next holder, which waits for this actor.
-    /// A handler that awaited one of those callers could therefore never finish.
+    /// Without the name, callers wait for the next holder, which waits for this actor. A handler that
+    /// awaits one of those callers then depends on a search, which is slower and misses some waits.
     async fn wait_until_idle<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
         // An overloaded actor would accept more than it can handle in the rest of the handover.
         let depth_max = 2 * (actor.queue_depth() + 1);
@@ -366,9 +364,16 @@ impl NameHolder {
         let has_work = || has_work(actor);
         let mut task_wait = TaskWait::default();
         let finished = async {
-            groups.finish_calls(actor).await;
-            while !task_wait.is_over(has_work, || host.as_ref().is_some_and(has_tasks)) {
-                sleep(DRAIN_CHECK_INTERVAL).await;
+            // A diverted tell can arrive after the actor has become idle, so the wait is repeated.
+            let mut has_diverted = true;
+            while has_diverted {
+                let idle = pin!(async {
+                    groups.finish_calls(actor).await;
+                    while !task_wait.is_over(has_work, || host.as_ref().is_some_and(has_tasks)) {
+                        sleep(DRAIN_CHECK_INTERVAL).await;
+                    }
+                });
+                has_diverted = groups.divert_during(&self.name, actor, idle).await;
             }
         };
 

@@ -1,5 +1,6 @@
 //! Handovers of singletons whose handlers wait for an actor that calls the singleton.
 
+use std::convert::identity;
 use std::future::ready;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -9,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::RemoteMessage;
+use treewarden_placement::keyed::Keyed;
 use treewarden_placement::singleton::Singleton;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure, Mailbox, Reply, SpawnOptions};
 
@@ -35,6 +37,8 @@ enum Msg {
     Job(Call),
     /// Takes 20 ms, and is then sent to the same singleton again.
     Repeat,
+    /// Outlasts the time for which a stopping singleton keeps its name.
+    Delay,
     Notice,
     Ping(Reply<()>),
     PingWithProgress(Reply<()>),
@@ -73,6 +77,7 @@ impl Actor for Partner {
                 // The handover ends the repetition by returning this tell.
                 let _ = self.myself.tell(Msg::Repeat).await;
             }
+            Msg::Delay => sleep(2 * SECOND + SECOND / 5).await,
             Msg::Notice => {}
             Msg::Ping(reply) => reply.send(()),
             Msg::PingWithProgress(reply) => {
@@ -136,6 +141,15 @@ impl Pair {
         });
     }
 
+    /// Sends a backlog that a singleton which stops now handles without its name.
+    fn send_late_backlog(&mut self, machine: usize, name: &'static str, call: Call) {
+        self.cluster.on(machine, async move |program| {
+            let partner = program.node.groups().named(name);
+            assert!(partner.tell(Msg::Delay).await.is_ok());
+        });
+        self.send_backlog(machine, name, call);
+    }
+
     /// Stops these machines together, and returns the number of jobs that have succeeded.
     fn stop(&mut self, machines: &[usize], order: Stop) -> usize {
         self.cluster.stop_together(machines, order);
@@ -190,6 +204,31 @@ fn local_sender_reaches_the_old_holder_that_waits_for_it() {
     }
 }
 
+#[test]
+fn remote_sender_reaches_the_old_holder_that_waits_for_it() {
+    for call in [Call::Ask, Call::AskWithProgress] {
+        for order in ORDERS {
+            let mut pair = Pair::new(1);
+            pair.send_late_backlog(1, "y", Call::Tell);
+            pair.send_late_backlog(0, "x", call);
+            pair.stop(&[0], order);
+            pair.cluster.run_for(10 * SECOND);
+            let jobs = pair.jobs.load(Ordering::Relaxed);
+            assert_eq!(jobs, 2 * JOBS, "{call:?}, {order:?}");
+        }
+    }
+}
+
+#[test]
+fn singletons_without_their_names_on_two_nodes_can_tell_each_other() {
+    for order in ORDERS {
+        let mut pair = Pair::new(1);
+        pair.send_late_backlog(0, "x", Call::Tell);
+        pair.send_late_backlog(1, "y", Call::Tell);
+        assert_eq!(pair.stop(&[0, 1], order), 2 * JOBS, "{order:?}");
+    }
+}
+
 /// Tells its singleton a notice for each message, before any reply.
 struct Reflector(ActorHandle<Msg>);
 
@@ -238,6 +277,110 @@ fn old_holder_that_fills_the_mailbox_of_a_sender_finishes_its_backlog() {
     assert_eq!(pair.stop(&[0], Stop::TreeFirst), 8 * JOBS);
 }
 
+/// Asks the next actor for each message, before any reply.
+struct Relay(ActorHandle<Msg>);
+
+impl Actor for Relay {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        self.0.ask(Msg::Ping).await?;
+        if let Msg::Ping(reply) = message {
+            reply.send(());
+        }
+        Ok(())
+    }
+}
+
+impl Pair {
+    /// Runs the singleton `z` on the first machine, and lets the spare one take it over.
+    fn declare_z<A: Actor<Msg = Msg, Error = Failure>>(
+        &mut self,
+        peer: fn(&Program) -> ActorHandle<Msg>,
+        actor: fn(Partner) -> A,
+    ) {
+        for machine in [0, SPARE] {
+            let jobs = self.jobs.clone();
+            self.cluster.on(machine, async move |program| {
+                let partner = Partner {
+                    myself: program.node.groups().named("z"),
+                    peer: peer(&program),
+                    jobs,
+                };
+                let factory = move |_| ready(Ok(actor(partner.clone())));
+                let singleton = Singleton::new("z", &program.node, factory);
+                program.tree.start_child(singleton).await.unwrap();
+            });
+            self.cluster.run_for(5 * SECOND);
+        }
+    }
+
+    /// Registers an actor that calls the name `callee`.
+    fn register<A: Actor<Msg = Msg>>(
+        &mut self,
+        machine: usize,
+        name: &'static str,
+        callee: &'static str,
+        actor: fn(ActorHandle<Msg>) -> A,
+    ) {
+        self.cluster.on(machine, async move |program| {
+            let groups = program.node.groups();
+            let actor = program.node.system().spawn(actor(groups.named(callee)));
+            groups.register(name, &actor).unwrap();
+        });
+    }
+}
+
+#[test]
+fn cycle_of_a_handover_is_found_through_several_nodes() {
+    let mut pair = Pair::new(0);
+    pair.register(1, "first", "second", Relay);
+    pair.register(1, "second", "third", Relay);
+    pair.register(SPARE, "third", "z", Reflector);
+    pair.declare_z(|program| program.node.groups().named("first"), identity);
+    pair.send_late_backlog(0, "z", Call::Ask);
+    assert_eq!(pair.stop(&[0], Stop::TreeFirst), JOBS);
+}
+
+#[test]
+fn actor_of_a_key_reaches_the_old_holder_that_waits_for_it() {
+    for host in [0, 1] {
+        let mut pair = Pair::new(0);
+        pair.cluster.on(host, async |program| {
+            let groups = program.node.groups();
+            let factory = move |_| ready(Ok(Reflector(groups.named("z"))));
+            let keyed = Keyed::new("keys", &program.node, factory);
+            program.tree.start_child(keyed).await.unwrap();
+        });
+        let key = |program: &Program| program.node.groups().keyed("keys").of(7);
+        pair.declare_z(key, identity);
+        pair.send_late_backlog(0, "z", Call::Ask);
+        assert_eq!(pair.stop(&[0], Stop::TreeFirst), JOBS, "host {host}");
+    }
+}
+
+#[test]
+fn sender_outside_the_cycle_waits_for_the_next_holder() {
+    let mut pair = Pair::new(0);
+    pair.register(1, "worker", "z", Reflector);
+    pair.register(1, "bystander", "z", Reflector);
+    pair.declare_z(|program| program.node.groups().named("worker"), identity);
+    pair.send_late_backlog(0, "z", Call::Ask);
+
+    let tree = pair.cluster.program(0).tree.clone();
+    let stopping = async move { tree.terminate_child("z").await.unwrap() };
+    let _stopping = pair.cluster.spawn(0, stopping);
+    pair.cluster.run_for(2 * SECOND + SECOND / 2);
+    assert!(pair.jobs.load(Ordering::Relaxed) < JOBS);
+
+    pair.cluster.on(1, async |program| {
+        let bystander = program.node.groups().named("bystander");
+        bystander.ask(Msg::Ping).await.unwrap();
+    });
+    assert_eq!(pair.jobs.load(Ordering::Relaxed), JOBS);
+}
+
 /// Asks its peer before it handles any message.
 struct Starter(Partner);
 
@@ -272,6 +415,14 @@ fn local_sender_reaches_a_singleton_whose_start_waits_for_it() {
 
     pair.cluster.run_for(5 * SECOND);
     assert_eq!(pair.jobs.load(Ordering::Relaxed), 2);
+}
+
+#[test]
+fn remote_sender_reaches_a_singleton_whose_start_waits_for_it() {
+    let mut pair = Pair::new(0);
+    pair.register(1, "worker", "z", Reflector);
+    pair.declare_z(|program| program.node.groups().named("worker"), Starter);
+    assert_eq!(pair.jobs.load(Ordering::Relaxed), 1);
 }
 
 /// Asks its peer after its last message.

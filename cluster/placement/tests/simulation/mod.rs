@@ -8,6 +8,7 @@
 //! | `cases` | One test for each rule |
 //! | `calls` | Calls through the handle of a `Singleton` while it moves |
 //! | `cycles` | Handovers of singletons that wait for their own callers |
+//! | `floods` | Actors that wait for a sender on another node, which fills their mailboxes |
 //! | `elections` | Holders whose candidacies are not published, and lease providers that panic |
 //! | `keyed` | The actors of a `Keyed`: their lives, their moves, and calls between them |
 //! | `topics`, `directory` | Topics across nodes; snapshots and watches of names and groups |
@@ -34,6 +35,7 @@ mod cluster;
 mod cycles;
 mod directory;
 mod elections;
+mod floods;
 mod histories;
 mod holders;
 mod host_replies;

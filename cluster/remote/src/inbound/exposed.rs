@@ -11,11 +11,13 @@ use std::{
 
 use tokio::sync::{Notify, oneshot};
 use treewarden_base::env::HashMap;
-use treewarden_runtime::{ActorId, ActorRef, Monitor};
+use treewarden_membership::swim::NodeId;
+use treewarden_runtime::{ActorId, ActorRef, Monitor, plumbing::waits::Inspected};
 
 use super::{
     channel::{Channel, Inbound, Receiver, Start},
     endpoint::{Entrance, Resolver},
+    overdraft::{Overdraft, Overdrafts},
 };
 use crate::{
     config::TARGET_BYTES_MAX, error::ExposeError, frame::OpenRefusal, message::RemoteMessage,
@@ -28,8 +30,10 @@ pub(crate) struct Exposures {
     actors: Mutex<HashMap<Arc<str>, Named>>,
     /// The resolvers by prefix, which is an endpoint's name without its last segment.
     endpoints: Mutex<HashMap<Arc<str>, Resolver>>,
-    /// Notified when a name gets an actor, or its actor takes another message type.
+    /// Notified when a name gets an actor, or its actor takes another message type, or it gets an
+    /// overdraft.
     pub(super) added: Notify,
+    overdrafts: Overdrafts,
     /// The number of running forwarders for each name of an actor that has any.
     backlogs: Mutex<HashMap<Arc<str>, usize>>,
 }
@@ -91,6 +95,7 @@ pub(crate) trait Exposed: Send + Sync {
     /// Opens a channel through which another node sends to the actor.
     fn open(&self, start: Start) -> Box<dyn Inbound>;
     fn monitor(&self) -> Monitor;
+    fn inspected(&self) -> Inspected;
     /// Returns the `ActorRef`.
     fn actor(&self) -> &dyn Any;
 }
@@ -123,6 +128,15 @@ impl Holder {
     /// Returns the actor that has the name now, if it takes the same messages from other nodes.
     pub(super) fn current(&self, exposures: &Exposures) -> Result<Arc<dyn Exposed>, OpenRefusal> {
         exposures.find_for(&self.name, self.message, self.version)
+    }
+
+    /// Returns the overdraft that the messages from `sender` may use.
+    pub(super) fn overdraft(
+        &self,
+        exposures: &Exposures,
+        sender: &NodeId,
+    ) -> Option<Arc<Overdraft>> {
+        exposures.overdrafts.find(&self.name, sender)
     }
 
     pub(super) fn passed_to(&self, successor: &Arc<dyn Exposed>) -> Self {
@@ -159,6 +173,10 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Exposed for Target<W, M> {
         self.0.monitor()
     }
 
+    fn inspected(&self) -> Inspected {
+        Inspected::of(&self.0)
+    }
+
     fn actor(&self) -> &dyn Any {
         &self.0
     }
@@ -169,6 +187,16 @@ impl Exposures {
         !self.backlogs.locked().is_empty()
     }
 
+    pub(crate) fn names_with_backlog(&self) -> Vec<Arc<str>> {
+        Vec::from_iter(self.backlogs.locked().keys().cloned())
+    }
+
+    pub(crate) fn grant_overdraft(&self, name: &str, sender: &NodeId) -> Arc<Overdraft> {
+        let overdraft = self.overdrafts.grant(name, sender);
+        self.added.notify_waiters();
+        overdraft
+    }
+
     /// Returns whether one of `names`, or with `None` any name, has a [`Backlog`] for `actor`.
     pub(crate) fn has_backlog(&self, actor: ActorId, names: Option<&[String]>) -> bool {
         let is_listed = |name: &str| names.is_none_or(|names| names.iter().any(|own| own == name));
@@ -176,8 +204,7 @@ impl Exposures {
         // The backlog of a withdrawn name stays with its actor until another one takes the name.
         let has_passed = |name: &str| self.find(name).is_some_and(|holder| holder.id() != actor);
 
-        let waiting = Vec::from_iter(self.backlogs.locked().keys().cloned());
-        waiting
+        self.names_with_backlog()
             .iter()
             .any(|name| is_listed(name) && !has_passed(name))
     }

@@ -13,6 +13,7 @@ pub(crate) mod deliveries;
 #[doc(hidden)]
 pub mod endpoint;
 pub(crate) mod exposed;
+pub(crate) mod overdraft;
 mod receipts;
 mod watch;
 

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use treewarden_runtime::ActorRef;
+use treewarden_membership::swim::NodeId;
+use treewarden_runtime::{ActorRef, plumbing::waits::Inspected};
 
 use super::{Links, Shared};
 use crate::{
     connection::pipe::stopped,
     error::ExposeError,
-    inbound::{endpoint::Resolver, exposed::Removal},
+    inbound::{endpoint::Resolver, exposed::Removal, overdraft::Overdraft},
     message::RemoteMessage,
     outbound::peer::TargetKey,
 };
@@ -96,6 +97,22 @@ impl Shared {
     /// Returns the local actor that is exposed as `name`, if it takes messages of type `M`.
     pub fn exposed<M: 'static>(&self, name: &str) -> Option<ActorRef<M>> {
         self.exposures.find(name)?.actor().downcast_ref().cloned()
+    }
+
+    /// Returns the local actor that is exposed as `name`, for a search for deadlocks.
+    pub fn inspected(&self, name: &str) -> Option<Inspected> {
+        Some(self.exposures.find(name)?.inspected())
+    }
+
+    /// Returns the names for whose mailboxes received messages wait on this node.
+    pub fn names_with_backlog(&self) -> Vec<Arc<str>> {
+        self.exposures.names_with_backlog()
+    }
+
+    /// Lets the messages from `sender` to `name` exceed the capacity, until the result is dropped.
+    #[must_use]
+    pub fn grant_overdraft(&self, name: &str, sender: &NodeId) -> Arc<Overdraft> {
+        self.exposures.grant_overdraft(name, sender)
     }
 
     /// Returns whether the calling code runs inside the local actor that `key` names.

@@ -2,6 +2,7 @@
 
 pub(crate) mod acknowledged;
 mod creating;
+pub(crate) mod link_wait;
 #[doc(hidden)]
 pub mod repeatable;
 
@@ -26,10 +27,13 @@ use tokio::{
 use treewarden_base::local::LocalExt;
 use treewarden_runtime::{
     AskError, Deliver, MessageContext, Monitorable, Recipient, RecipientTell, Reply, TellError,
-    plumbing::MonitorRequest,
+    plumbing::{
+        MonitorRequest,
+        waits::{ExternalWait, Reporting},
+    },
 };
 
-use self::acknowledged::RemoteDelivery;
+use self::{acknowledged::RemoteDelivery, link_wait::TellTo};
 use crate::{
     codec::CodecError,
     error::{RemoteAskError, RemoteTellError},
@@ -423,8 +427,15 @@ enum Stage<M> {
     /// The message was sent, and the sender must consume cooperative budget.
     TurnIsOver,
     Failed(Box<RemoteTellError<M>>),
-    Waiting(Box<(M, Arc<Ticket>)>),
+    Waiting(Box<WaitingTell<M>>),
     Taken,
+}
+
+/// A tell that waits for credit or queue capacity.
+struct WaitingTell<M> {
+    message: M,
+    ticket: Arc<Ticket>,
+    wait: ExternalWait,
 }
 
 impl<M> Stage<M> {
@@ -444,7 +455,11 @@ impl<M> Stage<M> {
 
     #[cold]
     fn waiting(message: M, ticket: Arc<Ticket>) -> Self {
-        Self::Waiting(Box::new((message, ticket)))
+        Self::Waiting(Box::new(WaitingTell {
+            message,
+            ticket,
+            wait: ExternalWait::default(),
+        }))
     }
 }
 
@@ -465,7 +480,9 @@ impl<M> RemoteTell<'_, M> {
         match std::mem::replace(&mut *self.stage, Stage::Taken) {
             Stage::Failed(error) => Some(error.into_message()),
             Stage::Waiting(waiting) => {
-                let (message, ticket) = *waiting;
+                let WaitingTell {
+                    message, ticket, ..
+                } = *waiting;
                 if self.target.cancel(&ticket) {
                     return Some(message);
                 }
@@ -498,20 +515,38 @@ impl<M> RemoteTell<'_, M> {
         match stage {
             Stage::Sent | Stage::TurnIsOver => Poll::Ready(Ok(())),
             Stage::Failed(error) => Poll::Ready(Err(*error)),
-            Stage::Waiting(waiting) => match waiting.1.poll(cx.waker()) {
-                Poll::Ready(Ok(())) => {
-                    hand_over(waiting.0);
-                    Poll::Ready(Ok(()))
+            Stage::Waiting(mut waiting) => {
+                match poll_ticket(self.target, &waiting.ticket, &mut waiting.wait, cx) {
+                    Poll::Ready(Ok(())) => {
+                        hand_over(waiting.message);
+                        Poll::Ready(Ok(()))
+                    }
+                    Poll::Ready(Err(unsent)) => {
+                        Poll::Ready(Err(tell_error(unsent, waiting.message)))
+                    }
+                    Poll::Pending => {
+                        *self.stage = Stage::Waiting(waiting);
+                        Poll::Pending
+                    }
                 }
-                Poll::Ready(Err(unsent)) => Poll::Ready(Err(tell_error(unsent, waiting.0))),
-                Poll::Pending => {
-                    *self.stage = Stage::Waiting(waiting);
-                    Poll::Pending
-                }
-            },
+            }
             Stage::Taken => panic!("a tell was polled after completion"),
         }
     }
+}
+
+/// Polls the ticket of a tell. The tell is withdrawn if that must end a deadlock.
+fn poll_ticket(
+    target: &Target,
+    ticket: &Arc<Ticket>,
+    wait: &mut ExternalWait,
+    cx: &mut Context<'_>,
+) -> Poll<Result<(), Unsent>> {
+    wait.report_if_probed(&TellTo(target));
+    if wait.poll_ended(cx).is_ready() && target.cancel(ticket) {
+        return Poll::Ready(Err(Unsent::Full));
+    }
+    ticket.poll(cx.waker())
 }
 
 impl<M> Unpin for RemoteTell<'_, M> {}
@@ -687,7 +722,7 @@ where
             }
         }
 
-        let outcome = by(self.deadline, answer).await;
+        let outcome = by(self.deadline, Reporting::new(answer, target)).await;
         if matches!(outcome, Some(Ok(Ok(_)))) {
             // The ask was already unregistered when its reply arrived, so the guard need not take
             // the peer's lock.
@@ -724,7 +759,8 @@ impl Waiting<'_> {
 
         // The link can take the message until the moment of its withdrawal. `Expired` is safe to
         // retry, so the timer alone must not decide it.
-        if by(deadline, settled()).await.is_none() && self.target.cancel(&self.ticket) {
+        let reporting = Reporting::new(settled(), self.target);
+        if by(deadline, reporting).await.is_none() && self.target.cancel(&self.ticket) {
             return Err(AskError::Expired.into());
         }
 

@@ -41,8 +41,9 @@ use crate::{
 /// Actors that ask each other in their handlers wait forever. Such a cycle is logged as a warning
 /// within ten seconds, and snapshots show it below each of its actors. An asked actor may tell the
 /// asker before it replies: a full mailbox then accepts those messages beyond its capacity. This
-/// holds only within one system. An actor in another system or on another node waits for capacity,
-/// and so does not reply. Ask it from a [task](crate::Context::pipe) instead, or set a timeout.
+/// holds within one system, and after a longer delay between the nodes of a cluster. An actor in
+/// another system of the same process waits for capacity, and so does not reply. Ask it from a
+/// [task](crate::Context::pipe) instead, or set a timeout.
 ///
 /// An ask waits through a restart of its target, unless the supervisor must stop the asker before
 /// that restart. It then fails with [`AskError::Dead`], or with [`AskError::Timeout`] if the request

@@ -4,18 +4,20 @@
 use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_base::{env::HashMap, sync::MutexExt};
-use treewarden_runtime::plumbing::guest;
+use treewarden_runtime::plumbing::{guest, waits::Inspected};
 
 use crate::groups::ClusterGroups;
 
 type IsDeserted = Arc<dyn Fn() -> bool + Send + Sync>;
 type IsOwnKey = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+type ActorOfKey = Arc<dyn Fn(&str) -> Option<Inspected> + Send + Sync>;
 
 /// The functions are called outside of these locks.
 #[derive(Default)]
 pub(crate) struct Hints {
     is_deserted: Mutex<HashMap<String, IsDeserted>>,
     is_own_key: Mutex<HashMap<String, IsOwnKey>>,
+    actor_of_key: Mutex<HashMap<String, ActorOfKey>>,
     singletons: Mutex<HashMap<String, Weak<()>>>,
 }
 
@@ -49,6 +51,19 @@ impl ClusterGroups {
     pub fn hint_own_key(&self, name: &str, is_own_key: IsOwnKey) {
         let hints = &self.directory.hints.is_own_key;
         hints.locked().insert(name.to_owned(), is_own_key);
+    }
+
+    /// Sets the function that returns the local actor of a key of `name`.
+    #[doc(hidden)]
+    pub fn hint_actor_of_key(&self, name: &str, actor_of_key: ActorOfKey) {
+        let hints = &self.directory.hints.actor_of_key;
+        hints.locked().insert(name.to_owned(), actor_of_key);
+    }
+
+    pub(in crate::groups) fn actor_of_key(&self, name: &str, key: &str) -> Option<Inspected> {
+        let hints = &self.directory.hints.actor_of_key;
+        let actor_of_key = hints.locked().get(name).cloned()?;
+        actor_of_key(key)
     }
 
     /// Returns whether `name` gets no further holder, or `None` if this node has no hint.

@@ -10,7 +10,7 @@
 use std::{
     any::Any,
     fmt,
-    pin::Pin,
+    pin::{Pin, pin},
     sync::{
         Arc, Mutex, OnceLock, Weak,
         atomic::{AtomicU64, Ordering},
@@ -23,6 +23,7 @@ use tokio::time::Instant;
 use treewarden_base::{random::fresh_seed, sync::MutexExt};
 use treewarden_runtime::{
     AskError, MessageContext, Reply,
+    plumbing::waits::{Describe, Reporting, Subject},
     routing::{AskTerms, hash_of},
     wire::{self, Import, ReplySource, Site},
 };
@@ -33,7 +34,10 @@ use super::{
     named::{Named, deadline_of},
 };
 use crate::{
-    groups::{ClusterGroups, ClusterRef, ClusterTellError},
+    groups::{
+        ClusterGroups, ClusterRef, ClusterTellError,
+        cycles::{CallWait, Party},
+    },
     membership::NodeId,
     remote::{CodecError, Payload, RemoteAskError, RemoteMessage, RemoteTellError},
 };
@@ -277,6 +281,18 @@ impl<M: RemoteMessage> OfKey<M> {
     }
 }
 
+/// A call goes to the ingress actor of a bucket, but waits for the actor of its key.
+impl<M: RemoteMessage> Describe for OfKey<M> {
+    fn subject(&self) -> Subject {
+        let party = Party::Key {
+            set: self.name.to_string(),
+            key: self.key.to_string(),
+        };
+        let is_tell = false;
+        Arc::new(CallWait { party, is_tell })
+    }
+}
+
 impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
     fn identity(&self) -> (&str, &str) {
         (&self.name, &self.key)
@@ -294,7 +310,7 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
         Box::pin(async move {
             // The box keeps the future of a tell that need not wait small.
             if let Some(host) = self.full_host()
-                && !Box::pin(self.wait_for_turn(host)).await
+                && !Reporting::new(Box::pin(self.wait_for_turn(host)), self).await
             {
                 return Err(ClusterTellError::Remote(RemoteTellError::Full(message)));
             }
@@ -344,10 +360,14 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
             let note_holder = |ingress: &ClusterRef<KeyedCall<M>>| {
                 waiting.ingress = (ask != NO_ASK).then(|| ingress.clone());
             };
-            let answer = self
-                .bucket
-                .ask(terms, question, KeyedCall::shorten_timeout, note_holder)
-                .await;
+            let answer = {
+                let asking =
+                    pin!(
+                        self.bucket
+                            .ask(terms, question, KeyedCall::shorten_timeout, note_holder)
+                    );
+                Reporting::new(asking, self).await
+            };
             waiting.ingress = None;
             answer.map_err(|error| match error {
                 RemoteAskError::NoReceiver { .. } => RemoteAskError::NoReceiver {

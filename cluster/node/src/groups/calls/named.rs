@@ -5,7 +5,7 @@
 //! that never opens, and would fail although the next holder could handle it.
 
 use std::{
-    future::pending,
+    future::{pending, poll_fn},
     pin::pin,
     sync::{Arc, Mutex, Weak},
     task::{Context, Waker},
@@ -15,20 +15,21 @@ use std::{
 use tokio::{
     sync::{RwLock, Semaphore, oneshot},
     task::yield_now,
-    time::{Instant, sleep, timeout, timeout_at},
+    time::{Instant, sleep, timeout_at},
 };
 use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
 use treewarden_runtime::{
-    ActorRef, AskError, MessageContext, TellError, plumbing, routing::AskTerms, wire,
+    AskError, MessageContext, TellError, plumbing::waits::ExternalWait, routing::AskTerms, wire,
 };
 
 use super::ask::Question;
 use crate::{
     groups::{
-        Address, ClusterGroups, ClusterRef, ClusterTellError, Found, drain,
-        handle::SingletonPhase,
-        local::{LocalActor, LocalAsks},
+        Address, ClusterGroups, ClusterRef, ClusterTellError, Found,
+        cycles::{CallWait, Diversion, Party},
+        drain,
+        local::LocalAsks,
         watch::{Subject, Watch},
     },
     remote::{OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError, repeatable::Repeatable},
@@ -36,11 +37,6 @@ use crate::{
 
 /// How often a waiting call requests a link to the holder. The link has its own backoff.
 const REDIAL_INTERVAL: Duration = Duration::from_millis(100);
-
-/// How often a waiting tell checks whether a local singleton waits for its sender. The interval
-/// doubles up to the maximum, because thousands of tells can wait for a slow start.
-const CYCLE_CHECK_INTERVAL_MIN: Duration = Duration::from_millis(100);
-const CYCLE_CHECK_INTERVAL_MAX: Duration = Duration::from_secs(1);
 
 /// How long a call that found the holder stopped waits for the directory to confirm that. An actor
 /// that its supervisor can start again keeps its name, and the call then fails.
@@ -114,13 +110,15 @@ struct Lookup<M> {
 
 struct Holder<M> {
     actor: ClusterRef<M>,
-    /// `None` for a local singleton that is called while it does not hold its name.
+    /// `None` for a singleton that is called while it does not hold its name.
     address: Option<Arc<Address>>,
     /// Whether its node has announced that it is draining or stopped. A local holder refuses
     /// messages itself, so this is set only for one that calls itself at the end of its handover.
     is_stopped: bool,
     /// Present if it is local.
     asks: Option<LocalAsks>,
+    /// Present for a singleton without its name that waits for the sender of a tell.
+    diversion: Option<Diversion>,
 }
 
 impl<M: RemoteMessage> Holder<M> {
@@ -140,6 +138,7 @@ impl<M> Clone for Holder<M> {
             address: self.address.clone(),
             is_stopped: self.is_stopped,
             asks: self.asks.clone(),
+            diversion: self.diversion.clone(),
         }
     }
 }
@@ -227,15 +226,7 @@ impl<M: RemoteMessage> Named<M> {
     fn holder_at(&self, found: &Found) -> Option<Holder<M>> {
         let address = &found.address;
 
-        // A local holder of another Rust type is called through a link, as from any other node. The
-        // link compares the names and versions of the two types.
-        let through_link = || {
-            let links = self.groups.directory.links()?;
-            Some(ClusterRef::Remote(
-                links.remote(&address.node, &address.target),
-            ))
-        };
-        let actor = self.groups.reference(found).or_else(through_link)?;
+        let actor = self.reference_at(address)?;
 
         let is_local = actor.is_local();
         Some(Holder {
@@ -245,6 +236,18 @@ impl<M: RemoteMessage> Named<M> {
             asks: is_local
                 .then(|| self.groups.local_asks(&address.target))
                 .flatten(),
+            diversion: None,
+        })
+    }
+
+    fn reference_at(&self, address: &Address) -> Option<ClusterRef<M>> {
+        // A local holder of another Rust type is called through a link, as from any other node. The
+        // link compares the names and versions of the two types.
+        self.groups.reference_at(address).or_else(|| {
+            let links = self.groups.directory.links()?;
+            Some(ClusterRef::Remote(
+                links.remote(&address.node, &address.target),
+            ))
         })
     }
 
@@ -393,11 +396,11 @@ impl<M: RemoteMessage> Named<M> {
         let singleton = self.groups.local_singleton::<M>(&self.name);
         if let Some(myself) = singleton.filter(|singleton| singleton.actor.is_current()) {
             return Ok(Holder {
-                is_stopped: myself.phase != SingletonPhase::Active
-                    && myself.actor.queue_depth() == 0,
+                is_stopped: myself.has_withdrawn && myself.actor.queue_depth() == 0,
                 actor: ClusterRef::Local(myself.actor),
                 address: None,
                 asks: None,
+                diversion: None,
             });
         }
 
@@ -408,13 +411,12 @@ impl<M: RemoteMessage> Named<M> {
             self.dial_unless_searching();
             return Err(NoHolder::TooManyCalls);
         };
-        // A singleton that waits for the caller could not reply, so an ask stays for the next holder.
-        let can_end_cycle = call == Call::Tell && plumbing::can_be_awaited();
+
         let search = async {
             tokio::select! {
                 biased;
                 found = self.await_search() => found,
-                singleton = self.until_awaited_by_singleton(), if can_end_cycle => Ok(singleton),
+                singleton = self.until_diverted(call) => singleton,
             }
         };
 
@@ -423,39 +425,19 @@ impl<M: RemoteMessage> Named<M> {
         found.unwrap_or(Err(NoHolder::TimedOut))
     }
 
-    /// Returns the local singleton of this name once it waits for the caller in its start or its
-    /// handover. The name gets no holder before the caller has continued.
-    async fn until_awaited_by_singleton(&self) -> Holder<M> {
-        let mut interval = CYCLE_CHECK_INTERVAL_MIN;
-        loop {
-            let awaited = async {
-                let Some(actor) = self.serving_singleton() else {
-                    return pending().await;
-                };
-                plumbing::until_awaited_by(&actor).await;
-                actor
-            };
-
-            // The handover may have ended during the wait, and the cycle may come from `stopped`.
-            if let Ok(actor) = timeout(interval, awaited).await
-                && self.serving_singleton().as_ref() == Some(&actor)
-            {
-                return Holder {
-                    actor: ClusterRef::Local(actor),
-                    address: None,
-                    is_stopped: false,
-                    asks: None,
-                };
-            }
-            interval = CYCLE_CHECK_INTERVAL_MAX.min(2 * interval);
-        }
-    }
-
-    /// Returns the local singleton of this name, unless it would no longer handle a message.
-    fn serving_singleton(&self) -> Option<ActorRef<M>> {
-        let singleton = self.groups.local_singleton::<M>(&self.name)?;
-        let is_over = singleton.phase == SingletonPhase::Finished || singleton.actor.is_stopped();
-        (!is_over).then_some(singleton.actor)
+    /// Reports the wait to the search for [cycles](crate::groups::cycles). Returns the singleton of
+    /// this name if it waits for the sender of a tell in its start or its handover.
+    async fn until_diverted(&self, call: Call) -> Result<Holder<M>, NoHolder> {
+        let diversion = until_diverted(&self.name, &self.provider, call).await;
+        Ok(Holder {
+            actor: self
+                .reference_at(&diversion.origin)
+                .ok_or(NoHolder::ShutDown)?,
+            address: None,
+            is_stopped: false,
+            asks: None,
+            diversion: Some(diversion),
+        })
     }
 
     /// Requests a link to the holder for later calls. If no call may wait, no search does that.
@@ -644,6 +626,21 @@ impl<M: RemoteMessage> Named<M> {
             NoHolder::ShutDown => RemoteAskError::ShutDown,
         }
     }
+}
+
+/// Reports a call's wait for the holder of `name`, and returns if a search ends it.
+async fn until_diverted(name: &str, provider: &str, call: Call) -> Diversion {
+    // The buckets of a keyed set are no singletons.
+    let mut wait = ExternalWait::default();
+    if name == provider {
+        wait.report(&CallWait {
+            party: Party::Singleton(name.to_owned()),
+            is_tell: call == Call::Tell,
+        });
+    }
+
+    let ending = poll_fn(|cx| wait.poll_ended(cx)).await;
+    *ending.downcast().expect("only an inspection ends a wait")
 }
 
 /// Returns whether a call can proceed without waiting for a new link.

@@ -24,7 +24,7 @@ use treewarden_cluster::internal::{OpenReplies, shortened};
 use treewarden_runtime::{
     ActorRef, AddressState, DeadLetterReason, ExitReason, SpawnError,
     host::{HostHandle, HostSpec, Life, Observer},
-    plumbing::guest,
+    plumbing::{guest, waits::Inspected},
 };
 
 use self::{
@@ -148,6 +148,10 @@ impl<M: Send + 'static> Actors<M> {
     pub(super) fn is_current(&self, key: &str) -> bool {
         let is_current = |entry: &Entry<M>| entry.identity == guest::current();
         self.state.locked().entries.get(key).is_some_and(is_current)
+    }
+
+    pub(super) fn inspected(&self, key: &str) -> Option<Inspected> {
+        Some(Inspected::of(&self.state.locked().entries.get(key)?.actor))
     }
 
     pub(super) fn is_any_starting(&self) -> bool {

@@ -38,8 +38,8 @@ pub(super) enum Handling {
     Forward(Route),
     /// Asks another actor, and answers after that.
     Relay(Route),
-    /// Asks the back of its own node for a [`Report`](Self::Report), and answers after that.
-    Delegate,
+    /// Asks another actor for a [`Report`](Self::Report), and answers after that.
+    Delegate(Route),
     /// Tells the singleton, and answers after that.
     Report,
     /// Answers, and stops the actor.
@@ -188,10 +188,7 @@ impl Actor for Clerk {
             }
             Handling::Forward(route) => self.forward(call, route).await,
             Handling::Relay(route) => self.relay(call, route, Handling::Answer).await,
-            Handling::Delegate => {
-                let back = Route::Back(self.site.handles.machine);
-                self.relay(call, back, Handling::Report).await;
-            }
+            Handling::Delegate(route) => self.relay(call, route, Handling::Report).await,
             Handling::Report => self.report(call).await,
             Handling::Drain => {
                 self.answer(call);

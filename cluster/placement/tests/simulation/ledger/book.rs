@@ -226,7 +226,7 @@ impl Entry {
     fn may_fail_gracefully(&self, error: &RemoteAskError) -> bool {
         let is_awaited = match self.handling {
             Handling::Answer | Handling::Busy(_) | Handling::Relay(_) => true,
-            Handling::Delegate | Handling::Report | Handling::Stop | Handling::Drain => true,
+            Handling::Delegate(_) | Handling::Report | Handling::Stop | Handling::Drain => true,
             // A handover waits for deferred replies, but a drain only empties the mailbox.
             Handling::Defer(_) => matches!(self.route, Route::Singleton | Route::Key(_)),
             Handling::Forward(_) | Handling::Drop | Handling::Crash => false,

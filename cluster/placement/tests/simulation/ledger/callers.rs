@@ -49,7 +49,7 @@ impl Route {
 
 /// The handles of one process.
 pub(super) struct Handles {
-    pub(super) machine: usize,
+    machine: usize,
     known: Mutex<BTreeMap<Route, ActorHandle<Call>>>,
 }
 
@@ -221,7 +221,10 @@ fn random_handling(site: &Site, route: Route, random: &mut Random) -> Handling {
         8..=10 if may_forward => Handling::Forward(Route::Back(random.below(site.plan.machines))),
         11 => Handling::Drop,
         12 if site.plan.severity > Severity::Graceful && random.one_in(3) => Handling::Crash,
-        13..=16 if route == Route::Singleton => Handling::Delegate,
+        13..=14 if route == Route::Singleton => Handling::Delegate(Route::Backs),
+        15..=16 if route == Route::Singleton => {
+            Handling::Delegate(Route::Back(random.below(site.plan.machines)))
+        }
         _ => Handling::Answer,
     }
 }

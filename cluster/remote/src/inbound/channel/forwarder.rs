@@ -324,8 +324,8 @@ impl<M: Send + 'static> Forwarder<M> {
         }
     }
 
-    /// Waits until the name has passed to an actor that can take decoded messages, or the link has
-    /// ended with an overdraft.
+    /// Waits until the name has passed to an actor that can take decoded messages, or the message may
+    /// overdraw the mailbox.
     async fn until_interrupted(&self, mailbox: &Mailbox<M>) -> Interruption {
         loop {
             let added = self.answering.exposures.added.notified();
@@ -338,6 +338,12 @@ impl<M: Send + 'static> Forwarder<M> {
             }
             if self.answering.must_overdraw() {
                 return Interruption::Overdraw;
+            }
+            if let Some(holder) = &mailbox.holder
+                && let Some(overdraft) =
+                    holder.overdraft(&self.answering.exposures, &self.answering.caller)
+            {
+                return Interruption::EndDeadlock(overdraft);
             }
 
             tokio::select! {

@@ -16,7 +16,10 @@ use std::{
 use treewarden_runtime::{ActorRef, AskError, MessageContext, Tell, TellError, plumbing::guest};
 
 use super::mailbox::{drop_refused, offering};
-use crate::{counters::LinkCount, inbound::Answering};
+use crate::{
+    counters::LinkCount,
+    inbound::{Answering, overdraft::Overdraft},
+};
 
 type Told<M> = Result<(), TellError<M>>;
 
@@ -26,8 +29,10 @@ type Until<'a> = Pin<&'a mut (dyn Future<Output = Interruption> + Send + 'a)>;
 /// What happens to a message that stops waiting for capacity.
 pub(crate) enum Interruption {
     Withdraw,
-    /// It enters the mailbox beyond the capacity.
+    /// Its link has ended. It enters the mailbox beyond the capacity, or is discarded.
     Overdraw,
+    /// It is part of a deadlock. It enters the mailbox beyond the capacity, or is withdrawn.
+    EndDeadlock(Arc<Overdraft>),
 }
 
 /// The result of a waiting tell.
@@ -133,15 +138,20 @@ struct Telling<'a, M: Send + 'static> {
 }
 
 impl<M: Send + 'static> Telling<'_, M> {
-    fn overdraw(&mut self) -> Waited<M> {
+    fn overdraw(&mut self, overdraft: Option<Arc<Overdraft>>) -> Waited<M> {
         let telling = self.telling.take();
-        match offering(|| telling.map_or(Ok(()), guest::overdraw)) {
-            Some(Err(TellError::Full(message))) => {
+        let told = offering(|| telling.map_or(Ok(()), guest::overdraw));
+        match (told, overdraft) {
+            (Some(Err(TellError::Full(message))), Some(overdraft)) => {
+                overdraft.use_up();
+                Waited::Withdrawn(message)
+            }
+            (Some(Err(TellError::Full(message))), None) => {
                 self.discard(message);
                 Waited::Discarded
             }
-            Some(told) => Waited::Told(told),
-            None => Waited::Panicked,
+            (Some(told), _) => Waited::Told(told),
+            (None, _) => Waited::Panicked,
         }
     }
 
@@ -170,7 +180,8 @@ impl<M: Send + 'static> Future for Telling<'_, M> {
                     let withdrawn = self.telling.take().and_then(Tell::cancel);
                     withdrawn.map_or(Waited::Told(Ok(())), Waited::Withdrawn)
                 }
-                Interruption::Overdraw => self.overdraw(),
+                Interruption::Overdraw => self.overdraw(None),
+                Interruption::EndDeadlock(overdraft) => self.overdraw(Some(overdraft)),
             },
         };
         self.telling = None;

@@ -68,7 +68,6 @@ impl fmt::Display for Cycle {
                 Wait::Reply(question) => write!(f, "{path} asks {next} ({question})"),
                 Wait::Tasks { .. } => write!(f, "{path} waits for one of its tasks to end"),
                 Wait::Workers => write!(f, "{path} waits for a work queue of {next}"),
-                Wait::Transition => write!(f, "{path} waits for the start or stop of {next}"),
             }?;
         }
         Ok(())

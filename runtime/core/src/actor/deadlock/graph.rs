@@ -1,6 +1,9 @@
 //! The wait-for graph: who waits for whom, and which waits form a cycle. It has no side effects.
 
-use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
+use std::{
+    collections::{BTreeMap, HashMap, HashSet, VecDeque},
+    ops::RangeInclusive,
+};
 
 use crate::message::scope::Waiter;
 
@@ -108,6 +111,41 @@ impl<T> WaitGraph<T> {
             };
         }
         None
+    }
+
+    /// Returns the handler of `actor`, and all waiters that it waits for, also through others.
+    ///
+    /// The search calls `follows` for each wait that it reaches, and ignores it if that returns `false`.
+    pub(super) fn reach_of(
+        &self,
+        actor: usize,
+        follows: &mut dyn FnMut(&T) -> bool,
+    ) -> Vec<RangeInclusive<Waiter>> {
+        let handler = |actor: usize| Waiter::Actor(actor)..=Waiter::Actor(actor);
+        let mut reached = Vec::new();
+        let mut visited = HashSet::new();
+        let mut unvisited = vec![handler(actor)];
+        while let Some(waiters) = unvisited.pop() {
+            if !visited.insert(*waiters.start()) {
+                continue;
+            }
+            for wait in self.waits_between(*waiters.start(), *waiters.end()) {
+                match self.edges[&wait].awaited {
+                    _ if !follows(self.get(wait)) => {}
+                    Awaited::Actors(ref actors) => {
+                        for actor in actors {
+                            unvisited.push(handler(*actor));
+                        }
+                    }
+                    Awaited::Tasks { actor, first, .. } => {
+                        let task = |number| Waiter::Task { actor, number };
+                        unvisited.push(task(first)..=task(u64::MAX));
+                    }
+                }
+            }
+            reached.push(waiters);
+        }
+        reached
     }
 
     /// Returns the waiters that can end a wait. Returns none if one of them is known not to wait.

@@ -14,20 +14,19 @@
 //! 4. Such a cycle usually closes again with the next message. Its actors are therefore *traced* from
 //!    then on: each of their waits registers at once, so the cycle never holds them up again.
 //!
-//! A wait for an actor's [transition](transition) also ends if it closes a cycle.
-//!
-//! A cycle without either kind of wait is only reported. No ask is failed, because a timeout or
+//! A cycle without a wait for capacity is only reported. No ask is failed, because a timeout or
 //! another branch of a `select!` may still end it.
 //!
-//! A cycle through a supervisor needs no search; see [`restart`].
+//! A cycle through a supervisor needs no search; see [`restart`]. Other crates search for the cycles
+//! that have an [external] wait.
 //!
 //! The lock of the graph is taken before that of a mailbox. Nothing is woken or logged under it.
 
 mod cycle;
+pub(crate) mod external;
 mod graph;
 mod restart;
 mod stuck;
-mod transition;
 mod waits;
 
 use std::{
@@ -36,10 +35,7 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-pub use self::{
-    restart::RestartGroup,
-    transition::{can_be_awaited, until_awaited_by},
-};
+pub use self::restart::RestartGroup;
 pub(crate) use self::{
     restart::{ExitWatch, blocks_restart_of},
     waits::{Question, Registration, Wait, begin_capacity_wait, overdraw, poll_capacity_wait},

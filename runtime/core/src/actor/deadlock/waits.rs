@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     fmt,
+    ops::RangeInclusive,
     sync::Arc,
     task::{Poll, Waker},
     time::Duration,
@@ -47,8 +48,16 @@ pub(crate) enum Wait {
     },
     /// Capacity in a work queue, which any of its workers can free.
     Workers,
-    /// The end of an actor's start or handover, which delays a message for that actor.
-    Transition,
+}
+
+impl Wait {
+    /// Probes the actors or the tasks that can end this wait.
+    fn probe(&self, targets: &[Arc<dyn Target>]) {
+        match self {
+            Self::Tasks { tasks, .. } => tasks.probe(),
+            _ => targets.iter().for_each(|target| target.probe()),
+        }
+    }
 }
 
 /// The names of an ask's types. They describe its message without any cost to the ask.
@@ -97,7 +106,7 @@ impl Entry {
     fn place(&self) -> Option<Place> {
         match self.wait {
             Wait::Capacity { ticket } => Some((self.targets[0].address(), ticket)),
-            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers | Wait::Transition => None,
+            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers => None,
         }
     }
 
@@ -107,7 +116,7 @@ impl Entry {
             Wait::Capacity { ticket } => {
                 self.breaks.is_none() && self.targets[0].is_sender_waiting(ticket)
             }
-            Wait::Workers | Wait::Transition => self.breaks.is_none(),
+            Wait::Workers => self.breaks.is_none(),
             Wait::Reply(_) | Wait::Tasks { .. } => true,
         }
     }
@@ -139,7 +148,7 @@ struct Findings {
 }
 
 impl Waits {
-    /// Breaks the cycles through a wait, as far as they have a wait for capacity or for a transition.
+    /// Breaks the cycles through a wait, as far as they have a wait for capacity.
     fn search(&mut self, wait: WaitId, probe: Probe) -> Findings {
         let mut findings = Findings::default();
         while let Some(mut waits) = self.graph.cycle_from(wait, &Entry::is_blocking) {
@@ -160,8 +169,7 @@ impl Waits {
                 is_new |= !actor.core().is_traced();
                 actor.core().trace();
             }
-            let overdraws = !matches!(self.graph.get(waits[0]).wait, Wait::Transition);
-            if overdraws && (self.overdraft_log.admits(LOG_PAUSE) || is_new) {
+            if self.overdraft_log.admits(LOG_PAUSE) || is_new {
                 findings.broken.get_or_insert_with(|| cycle.clone());
             }
 
@@ -172,17 +180,15 @@ impl Waits {
         findings
     }
 
-    /// Returns the position of the wait that must break the cycle. It prefers one that needs no
-    /// overdraft, then a mailbox that has some overdraft left, then a work queue, and then a mailbox
-    /// that will refuse its message.
+    /// Returns the position of the wait that must break the cycle. It prefers a mailbox that has
+    /// some overdraft left, then a work queue, and then a mailbox that will refuse its message.
     fn choose_sender(&self, cycle: &[WaitId]) -> Option<usize> {
         let ranked = cycle.iter().enumerate().filter_map(|(position, wait)| {
             let entry = self.graph.get(*wait);
             let rank = match entry.wait {
-                Wait::Transition => 0,
-                Wait::Capacity { .. } if entry.targets[0].can_overdraw() => 1,
-                Wait::Workers => 2,
-                Wait::Capacity { .. } => 3,
+                Wait::Capacity { .. } if entry.targets[0].can_overdraw() => 0,
+                Wait::Workers => 1,
+                Wait::Capacity { .. } => 2,
                 Wait::Reply(_) | Wait::Tasks { .. } => return None,
             };
             Some((rank, position))
@@ -234,6 +240,28 @@ impl Waits {
 }
 
 impl DeadlockDetector {
+    /// Probes an actor and everything that it is known to wait for, and returns those waiters.
+    pub(super) fn probe_from(&self, actor: &dyn Target) -> Vec<RangeInclusive<Waiter>> {
+        let mut awaited = Vec::new();
+        let mut follows = |entry: &Entry| {
+            let is_blocking = entry.is_blocking();
+            if is_blocking {
+                awaited.push((entry.wait.clone(), entry.targets.clone()));
+            }
+            is_blocking
+        };
+        let waits = self.waits.locked();
+        let waiters = waits.graph.reach_of(actor.address(), &mut follows);
+        drop(waits);
+
+        // A wait passes on a probe only once a second, which is too slow for a handover.
+        actor.probe();
+        for (wait, targets) in awaited {
+            wait.probe(&targets);
+        }
+        waiters
+    }
+
     /// Returns the node that a snapshot shows below an actor, if that actor is part of a cycle.
     pub(crate) fn inspect(&self, actor: usize) -> Option<TreeSnapshot> {
         let cycle = {
@@ -277,10 +305,8 @@ impl Registration {
         if is_new || is_chased {
             registration.search(probe);
         }
-        match wait {
-            _ if !is_chased => {}
-            Wait::Tasks { tasks, .. } => tasks.probe(),
-            _ => targets.iter().for_each(|target| target.probe()),
+        if is_chased {
+            wait.probe(&targets);
         }
     }
 
@@ -339,7 +365,7 @@ impl Registration {
     }
 
     /// Returns the cycle that this wait must break. Otherwise `waker` is woken once there is one.
-    pub(super) fn cycle_to_break(&self, waker: &Waker) -> Option<Arc<Cycle>> {
+    fn cycle_to_break(&self, waker: &Waker) -> Option<Arc<Cycle>> {
         // The previous waker is dropped after the lock.
         let mut waker = waker.clone();
         let mut waits = self.detector.waits.locked();

@@ -1,0 +1,150 @@
+//! The step of a search that runs on the node of one actor.
+
+use std::{
+    future::pending,
+    pin::Pin,
+    sync::{Arc, Weak},
+    time::Duration,
+};
+
+use serde::{Deserialize, Serialize};
+use tokio::{sync::mpsc, time::timeout};
+use treewarden_base::task;
+use treewarden_runtime::{MessageContext, Reply, plumbing::waits::Inspected};
+
+use super::{CallWait, Diversion, Party};
+use crate::{
+    groups::{Address, ClusterGroups, Directory},
+    membership::NodeId,
+    remote::{
+        Links, OpenRefusal, RemoteMessage,
+        endpoint::{Endpoint, Entrance, Offered},
+    },
+};
+
+/// The endpoint that serves a [`Request`], and the prefix of its name.
+pub(super) const TARGET: &str = "~cycles/inspect";
+const PREFIX: &str = "~cycles";
+
+/// How long an inspection waits for a diverted tell. It can take longer only if the mailbox of the
+/// origin is full, or its caller does not poll it.
+const DIVERSION_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// The tells that a search must find.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Goal {
+    pub(super) origin: Address,
+    /// The name that the origin is about to get or has withdrawn. Tells that wait for it are diverted.
+    pub(super) singleton: Option<String>,
+    /// Whether the tells that wait for credit from the origin are returned to their senders.
+    pub(super) refuses_tells: bool,
+}
+
+/// Asks a node what one of its actors waits for.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Request {
+    pub(super) party: Party,
+    pub(super) goal: Goal,
+    pub(super) reply: Reply<Findings>,
+}
+
+impl RemoteMessage for Request {
+    const NAME: &'static str = "treewarden/inspect-waits";
+    const VERSION: u32 = 1;
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Findings {
+    /// Whether the actor has waited for a tell that is now diverted.
+    pub(super) has_diverted: bool,
+    /// Whether it waits for a tell that needs credit from the origin.
+    pub(super) needs_credit: bool,
+    /// The other parties that it waits for.
+    pub(super) awaited: Vec<Party>,
+}
+
+/// Makes this node answer the [`Request`]s of others.
+pub(crate) fn serve(links: &Links, directory: &Arc<Directory>) {
+    let endpoint = Arc::new(Inspector(Arc::downgrade(directory)));
+    let resolver = move |_: &str, message: &str, version: u32| match (message, version) {
+        (Request::NAME, Request::VERSION) => {
+            Ok(Entrance::new::<Request, Request>(endpoint.clone()))
+        }
+        _ => Err(OpenRefusal::WrongType),
+    };
+    links
+        .expose_endpoints(PREFIX, Arc::new(resolver))
+        .expect("nothing has this prefix yet");
+}
+
+struct Inspector(Weak<Directory>);
+
+impl Endpoint<Request> for Inspector {
+    fn offer(&self, request: Request, _: Option<&MessageContext>) -> Offered<Request> {
+        let Some(directory) = self.0.upgrade() else {
+            return Offered::Gone(request);
+        };
+        task::detach(async move {
+            let groups = ClusterGroups::new(directory);
+            let findings = inspect(&groups, &request.party, &request.goal).await;
+            request.reply.send(findings);
+        });
+        Offered::Taken
+    }
+
+    fn capacity(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        // It is never full.
+        Box::pin(pending())
+    }
+
+    fn undecodable(&self, sender: &NodeId, _: &[u8]) {
+        tracing::warn!(%sender, "failed to decode a request to inspect the waits of an actor");
+    }
+}
+
+/// Returns what a party of this node waits for. A tell that this diverts has been sent by then, so a
+/// later flush covers it.
+pub(super) async fn inspect(groups: &ClusterGroups, party: &Party, goal: &Goal) -> Findings {
+    let mut findings = Findings::default();
+    let Some(actor) = local_actor(groups, party) else {
+        return findings;
+    };
+
+    let (unsent, mut diverted) = mpsc::channel(1);
+    for found in actor.external_waits() {
+        let Some(CallWait { party, is_tell }) = CallWait::of(&found.subject) else {
+            continue;
+        };
+        match party {
+            Party::Singleton(name) if is_tell && goal.singleton.as_ref() == Some(&name) => {
+                findings.has_diverted = true;
+                found.end(Box::new(Diversion {
+                    origin: Arc::new(goal.origin.clone()),
+                    _unsent: unsent.clone(),
+                }));
+            }
+            Party::Exposed(address) if is_tell && address == goal.origin => {
+                findings.needs_credit = true;
+                if goal.refuses_tells {
+                    found.end(Box::new(()));
+                }
+            }
+            party => findings.awaited.push(party),
+        }
+    }
+
+    drop(unsent);
+    let _ = timeout(DIVERSION_TIMEOUT, diverted.recv()).await;
+    findings
+}
+
+fn local_actor(groups: &ClusterGroups, party: &Party) -> Option<Inspected> {
+    match party {
+        Party::Exposed(address) => groups.directory.links()?.inspected(&address.target),
+        Party::Key { set, key } => groups.actor_of_key(set, key),
+        Party::Singleton(name) => {
+            let target = groups.singleton_target(name)?;
+            groups.directory.links()?.inspected(&target)
+        }
+    }
+}

@@ -1,0 +1,74 @@
+//! Finds and ends the deadlocks that the detector of one system cannot see.
+//!
+//! Each of them has an *origin*, which is an actor that a tell waits for:
+//!
+//! - A [singleton](singleton) has no name during its start and its handover.
+//! - The [full mailbox](flood) of an exposed actor holds up its senders on other nodes.
+//!
+//! The node of the origin runs a [search](search). It follows the waits of the origin from node to
+//! node, and has found a cycle if it arrives at a tell that waits for the origin. Each node
+//! [inspects](inspection) its own actors for that search.
+
+mod flood;
+mod inspection;
+mod search;
+mod singleton;
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc;
+use treewarden_runtime::plumbing::waits::{Describe, Subject};
+
+pub(super) use self::flood::BacklogWatch;
+pub(crate) use self::inspection::serve;
+use super::Address;
+use crate::remote::LinkWait;
+
+/// An actor that a handler or a task waits for.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum Party {
+    Exposed(Address),
+    Key {
+        set: String,
+        key: String,
+    },
+    /// The singleton with this name, while it starts or hands over on any node.
+    Singleton(String),
+}
+
+/// The subject of a call's wait.
+#[derive(Clone)]
+pub(super) struct CallWait {
+    pub(super) party: Party,
+    /// Only a tell can end a cycle. The origin could not reply to an ask while it waits.
+    pub(super) is_tell: bool,
+}
+
+impl CallWait {
+    fn of(subject: &Subject) -> Option<Self> {
+        let Some(wait) = subject.downcast_ref::<LinkWait>() else {
+            return subject.downcast_ref().cloned();
+        };
+        Some(Self {
+            party: Party::Exposed(Address {
+                node: wait.node.clone(),
+                target: wait.name.to_string(),
+            }),
+            is_tell: wait.is_tell,
+        })
+    }
+}
+
+impl Describe for CallWait {
+    fn subject(&self) -> Subject {
+        Arc::new(self.clone())
+    }
+}
+
+/// The ending of a tell's wait for a singleton. The tell goes to the origin, and then drops this.
+#[derive(Clone)]
+pub(super) struct Diversion {
+    pub(super) origin: Arc<Address>,
+    _unsent: mpsc::Sender<()>,
+}

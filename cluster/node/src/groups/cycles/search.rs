@@ -1,0 +1,181 @@
+//! [`Search`]: follows the waits of an origin from node to node, in repeated rounds.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use tokio::time::{Instant, sleep};
+use treewarden_runtime::MessageContext;
+
+use super::{
+    Party,
+    inspection::{Findings, Goal, Request, TARGET, inspect},
+};
+use crate::{
+    groups::{
+        Address, ClusterGroups,
+        calls::keyed::{bucket_name, bucket_of},
+        drain::note_without_flush,
+    },
+    membership::NodeId,
+    remote::{Lane, OpenRefusal, Overdraft, RemoteAskError},
+};
+
+/// The pause between two rounds is this fraction of the time since the last cycle, within the limits.
+/// A cycle usually closes again with the next message, whereas most searches never find one.
+const PAUSE_DIVISOR: u32 = 8;
+const PAUSE_MIN: Duration = Duration::from_millis(1);
+const PAUSE_MAX: Duration = Duration::from_secs(1);
+
+/// How long a round waits for one node.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub(super) struct Search {
+    groups: ClusterGroups,
+    goal: Goal,
+    last_cycle_at: Instant,
+    /// The overdraft of each node that has had a sender in a cycle. They end with the search.
+    overdrafts: BTreeMap<NodeId, Arc<Overdraft>>,
+}
+
+impl Search {
+    /// Creates the search from an origin that has held up its tells from `since` on.
+    pub(super) fn new(
+        groups: ClusterGroups,
+        origin: Address,
+        singleton: Option<String>,
+        since: Instant,
+    ) -> Self {
+        Self {
+            groups,
+            goal: Goal {
+                origin,
+                singleton,
+                refuses_tells: false,
+            },
+            last_cycle_at: since,
+            overdrafts: BTreeMap::new(),
+        }
+    }
+
+    /// Waits until the next round is due.
+    pub(super) async fn pause(&self) {
+        let pause = self.last_cycle_at.elapsed() / PAUSE_DIVISOR;
+        sleep(pause.clamp(PAUSE_MIN, PAUSE_MAX)).await;
+    }
+
+    /// Ends the cycles through the origin, and returns whether that has diverted a tell.
+    ///
+    /// An actor reports its waits after it was inspected, so each round gets one actor further.
+    pub(super) async fn round(&mut self) -> bool {
+        let mut has_diverted = false;
+        let mut visited = BTreeSet::new();
+        let mut unvisited = vec![Party::Exposed(self.goal.origin.clone())];
+        while let Some(party) = unvisited.pop() {
+            if !visited.insert(party.clone()) {
+                continue;
+            }
+            for node in self.nodes_of(&party) {
+                let findings = self.inspect_on(&node, &party).await;
+                if findings.has_diverted || findings.needs_credit {
+                    self.last_cycle_at = Instant::now();
+                }
+                if findings.needs_credit {
+                    self.make_room_for(node);
+                }
+                has_diverted |= findings.has_diverted;
+                unvisited.extend(findings.awaited);
+            }
+        }
+        has_diverted
+    }
+
+    /// Lets the messages of `node` overdraw the origin's mailbox, as a cycle on one node does. Once
+    /// the overdraft is used up, later rounds return the tells of the cycle.
+    fn make_room_for(&mut self, node: NodeId) {
+        let target = &self.goal.origin.target;
+        let Some(links) = self.groups.directory.links() else {
+            return;
+        };
+
+        // Without a backlog, the mailbox is not full, and the credit is on its way.
+        let has_backlog = links
+            .names_with_backlog()
+            .iter()
+            .any(|name| **name == *target);
+        let Some(origin) = links.inspected(target).filter(|_| has_backlog) else {
+            return;
+        };
+
+        match self.overdrafts.get(&node) {
+            None => {
+                tracing::warn!(
+                    path = %origin.path(), sender = %node,
+                    "deadlock across nodes: this actor waits for an actor that waits for capacity in \
+                     its mailbox. The mailbox now accepts that node's messages beyond the capacity, up \
+                     to a limit. To remove the cycle, return results as replies and ask in `Context::pipe`"
+                );
+                let overdraft = links.grant_overdraft(target, &node);
+                self.overdrafts.insert(node, overdraft);
+            }
+            Some(overdraft) if overdraft.is_used_up() && !self.goal.refuses_tells => {
+                tracing::warn!(
+                    path = %origin.path(), sender = %node,
+                    "deadlock across nodes: this actor's mailbox has used up its overdraft, so the tells \
+                     of the cycle are returned to their senders (`RemoteTellError::Full`). Send less in \
+                     one handler, or give this actor an unbounded mailbox"
+                );
+                self.goal.refuses_tells = true;
+            }
+            Some(_) => {}
+        }
+    }
+
+    /// Returns the nodes on which a party may run.
+    fn nodes_of(&self, party: &Party) -> Vec<NodeId> {
+        match party {
+            Party::Exposed(address) => vec![address.node.clone()],
+            Party::Key { set, key } => {
+                let ingress = self.groups.whereis(&bucket_name(set, bucket_of(key)));
+                Vec::from_iter(ingress.map(|found| found.address.node))
+            }
+            // The directory does not show a singleton without its name.
+            Party::Singleton(_) => self.groups.directory.with(|state| {
+                let others = state.replica.reachable();
+                others.chain([state.replica.id()]).cloned().collect()
+            }),
+        }
+    }
+
+    /// Finds nothing on a node that does not respond. The next round tries it again.
+    async fn inspect_on(&self, node: &NodeId, party: &Party) -> Findings {
+        if *node == self.goal.origin.node {
+            return inspect(&self.groups, party, &self.goal).await;
+        }
+
+        let directory = &self.groups.directory;
+        let can_respond = directory
+            .with(|state| state.replica.is_reachable(node) && !state.without_flush.contains(node));
+        let Some(links) = directory.links().filter(|_| can_respond) else {
+            return Findings::default();
+        };
+        let there = links.remote::<Request>(node, TARGET).on(Lane::Control);
+        drop(links);
+
+        let asking = there.ask(|reply| Request {
+            party: party.clone(),
+            goal: self.goal.clone(),
+            reply,
+        });
+        let asking = asking.context(MessageContext::new());
+        let answer = asking.timeout(REQUEST_TIMEOUT).run().await;
+
+        // This request is as old as the flush.
+        if let Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) = answer {
+            note_without_flush(directory, node);
+        }
+        answer.unwrap_or_default()
+    }
+}
