@@ -394,8 +394,11 @@ pub(super) async fn follow(
 pub(crate) struct Leaving(Arc<Directory>);
 
 impl Leaving {
-    /// Announces that this node leaves, and waits for the messages that others have accepted.
+    /// Sends this node's buffered tells, announces that it leaves, and waits for the messages that
+    /// others have accepted.
     pub(crate) async fn announce(directory: &Arc<Directory>) -> Option<Self> {
+        directory.buffers.finish().await;
+
         let actors = directory.local_actors();
         if actors.is_empty() {
             return None;

@@ -12,10 +12,13 @@ use std::{
 
 use tokio::sync::Notify;
 use treewarden_base::task;
-use treewarden_runtime::{ActorRef, System, plumbing::Intake};
+use treewarden_runtime::{
+    ActorRef, System,
+    plumbing::{Intake, waits::Inspected},
+};
 
 use super::{
-    calls::hints::Hints,
+    calls::{buffer::Buffers, hints::Hints},
     drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks, Targets},
@@ -37,6 +40,10 @@ pub(crate) struct Directory {
     generation: AtomicU64,
     pub(super) watches: Watches,
     pub(super) hints: Hints,
+    pub(super) buffers: Buffers,
+    /// Returns whether this node has begun to leave.
+    pub(super) is_leaving: Box<dyn Fn() -> bool + Send + Sync>,
+    pub(super) system: System,
     targets: Targets,
     links: Weak<LinksShared>,
     pub(super) counters: Arc<LinkCounters>,
@@ -148,7 +155,12 @@ impl Drop for SingletonTree {
 }
 
 impl Directory {
-    pub(crate) fn new(system: &System, replica: Replica, links: Weak<LinksShared>) -> Arc<Self> {
+    pub(crate) fn new(
+        system: &System,
+        replica: Replica,
+        links: Weak<LinksShared>,
+        is_leaving: Box<dyn Fn() -> bool + Send + Sync>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             state: Mutex::new(State {
                 replica,
@@ -163,6 +175,9 @@ impl Directory {
             generation: AtomicU64::new(0),
             watches: Watches::new(),
             hints: Hints::default(),
+            buffers: Buffers::default(),
+            is_leaving,
+            system: system.clone(),
             targets: Targets::new(system.clone()),
             counters: links
                 .upgrade()
@@ -436,7 +451,7 @@ impl ClusterGroups {
 
         // The registration of the name reports the same error.
         if self.enter(actor, record).is_ok() {
-            self.divert_during_start(name, self.address(actor));
+            self.divert_during_start(name, Inspected::of(actor), self.address(actor));
         }
     }
 

@@ -292,17 +292,17 @@ impl Node {
             }
         };
 
+        let has_joined = readiness.has_joined.subscribe();
+        let elections = Elections::new(system, &cluster, &agent, founds, has_joined);
+
         let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, fresh_seed())
             .with_entries_max(entries_max);
-        let directory = Directory::new(system, replica, links.weak());
+        let directory = Directory::new(system, replica, links.weak(), elections.follow_leaves());
         let directory_actor = groups::server(directory.clone())
             .start(system, &links, "node/directory", groups::TARGET)
             .expect("nothing is exposed yet");
         groups::drain::serve(&links, &directory);
         groups::cycles::serve(&links, &directory);
-
-        let has_joined = readiness.has_joined.subscribe();
-        let elections = Elections::new(system, &cluster, &agent, founds, has_joined);
         elections.waivers.connect(&links);
 
         let inner = Arc::new(Inner {
@@ -672,6 +672,7 @@ impl Node {
     ///
     /// Each `Singleton`, `singleton::child` and `Keyed` has its own time to stop. They stop one at a
     /// time in reverse start order, so their times add up. Other singletons then have 10 seconds.
+    /// Tells that this node has buffered for the next holder of a singleton have 10 seconds too.
     /// The tells of other nodes then have up to 10 seconds to reach this node's mailboxes.
     /// This node's own tells have as long again by default, and a warning reports the rest; see
     /// [`Links::shutdown`]. The leave is then gossiped for the membership's

@@ -78,8 +78,9 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   handle those too, [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also
 ///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
 /// - Once the name is withdrawn, other actors' calls wait for the next holder. If the old holder's
-///   handler waits for such a caller, on any node, that caller's tell goes to the old holder. Its
-///   ask does not, so the handover then exceeds its time.
+///   handler waits for such a caller, on any node, that caller's tells are buffered for the next
+///   holder. On a node that leaves, they go to the old holder. The caller's ask keeps waiting, so
+///   the handover then exceeds its time.
 /// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
 ///   They can therefore tell each other while they finish their calls.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's

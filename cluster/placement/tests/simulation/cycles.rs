@@ -189,7 +189,7 @@ fn singletons_of_two_stopping_nodes_can_tell_each_other() {
 }
 
 #[test]
-fn local_sender_reaches_the_old_holder_that_waits_for_it() {
+fn local_sender_continues_if_the_old_holder_waits_for_it() {
     // Each backlog outlasts the time for which the singleton keeps its name.
     for call in [Call::Ask, Call::AskWithProgress] {
         for order in ORDERS {
@@ -205,7 +205,7 @@ fn local_sender_reaches_the_old_holder_that_waits_for_it() {
 }
 
 #[test]
-fn remote_sender_reaches_the_old_holder_that_waits_for_it() {
+fn remote_sender_continues_if_the_old_holder_waits_for_it() {
     for call in [Call::Ask, Call::AskWithProgress] {
         for order in ORDERS {
             let mut pair = Pair::new(1);
@@ -344,7 +344,7 @@ fn cycle_of_a_handover_is_found_through_several_nodes() {
 }
 
 #[test]
-fn actor_of_a_key_reaches_the_old_holder_that_waits_for_it() {
+fn actor_of_a_key_continues_if_the_old_holder_waits_for_it() {
     for host in [0, 1] {
         let mut pair = Pair::new(0);
         pair.cluster.on(host, async |program| {

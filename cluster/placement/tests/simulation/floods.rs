@@ -1,13 +1,16 @@
-//! Actors that wait for a sender on another node, which waits for capacity in their mailboxes.
+//! Actors that wait through a link or a key for a sender, which waits for capacity in their mailboxes.
 
+use std::future::ready;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::{StreamExt, stream::FuturesUnordered};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::{RemoteMessage, Window};
+use treewarden_placement::keyed::Keyed;
 use treewarden_runtime::{Actor, Context, Failure, Mailbox, Reply, SpawnOptions};
 
 use super::cluster::{Cluster, Kind, SECOND};
@@ -24,6 +27,12 @@ enum Msg {
     Fetch(usize),
     /// Tells the peer this many items after a second, and then replies.
     Send(usize, Option<Reply<()>>),
+    /// Asks the peer to send this many items concurrently.
+    FetchAtOnce(usize),
+    SendAtOnce(usize, Reply<()>),
+    /// Asks the peer to fetch this many items.
+    Delegate(usize),
+    Delegated(usize, Reply<()>),
     /// Asks the peer to sleep.
     AwaitSleep(Duration),
     Sleep(Duration, Reply<()>),
@@ -69,6 +78,20 @@ impl Actor for Talker {
                     done.send(());
                 }
             }
+            Msg::FetchAtOnce(count) => self.peer.ask(|done| Msg::SendAtOnce(count, done)).await?,
+            Msg::SendAtOnce(count, done) => {
+                let tells = (0..count).map(|number| self.peer.tell(Msg::Item(number)));
+                let mut tells: FuturesUnordered<_> = tells.collect();
+                while let Some(told) = tells.next().await {
+                    assert!(told.is_ok());
+                }
+                done.send(());
+            }
+            Msg::Delegate(count) => self.peer.ask(|done| Msg::Delegated(count, done)).await?,
+            Msg::Delegated(count, done) => {
+                self.peer.ask(|sent| Msg::Send(count, Some(sent))).await?;
+                done.send(());
+            }
             Msg::AwaitSleep(time) => self.peer.ask(|done| Msg::Sleep(time, done)).await?,
             Msg::Sleep(time, done) => {
                 sleep(time).await;
@@ -99,6 +122,10 @@ const C: Place = Place {
     machine: 1,
     name: "c",
 };
+const BESIDE_A: Place = Place {
+    machine: 0,
+    name: "beside",
+};
 
 struct Scene {
     cluster: Cluster,
@@ -128,16 +155,22 @@ impl Scene {
             .into()
     }
 
-    fn spawn(&mut self, place: Place, peer: Place) {
+    fn spawn(&mut self, place: Place, peer: Place) -> ActorHandle<Msg> {
+        self.spawn_with_peer(place, self.handle(place.machine, peer))
+    }
+
+    /// Returns a handle that uses no link.
+    fn spawn_with_peer(&mut self, place: Place, peer: ActorHandle<Msg>) -> ActorHandle<Msg> {
         let talker = Talker {
-            peer: self.handle(place.machine, peer),
+            peer,
             log: self.log.clone(),
         };
         self.cluster.on(place.machine, async move |program| {
             let options = SpawnOptions::new().mailbox(Mailbox::bounded(CAPACITY));
             let actor = program.node.system().spawn_with(options, talker).unwrap();
             program.node.expose(place.name, &actor).unwrap();
-        });
+            actor.into()
+        })
     }
 
     fn tell(&mut self, to: Place, message: Msg) {
@@ -154,6 +187,65 @@ fn asker_accepts_the_tells_that_precede_its_reply() {
     scene.spawn(B, A);
     scene.tell(A, Msg::Fetch(MANY));
     scene.cluster.run_for(8 * SECOND);
+    assert_eq!(scene.log.locked().handled, Vec::from_iter(0..MANY));
+}
+
+#[test]
+fn asker_accepts_concurrent_tells_that_precede_its_reply() {
+    let mut scene = Scene::new();
+    scene.spawn(A, B);
+    scene.spawn(B, A);
+    scene.tell(A, Msg::FetchAtOnce(MANY));
+    scene.cluster.run_for(8 * SECOND);
+    assert_eq!(scene.log.locked().handled.len(), MANY);
+}
+
+#[test]
+fn asker_accepts_the_local_tells_of_a_key_that_it_waits_for() {
+    let mut scene = Scene::new();
+    let key = scene.cluster.program(A.machine).node.groups().keyed("keys");
+    let asker = scene.spawn_with_peer(A, key.of(7));
+    let log = scene.log.clone();
+    scene.cluster.on(A.machine, async move |program| {
+        let factory = move |_| {
+            let peer = asker.clone();
+            let log = log.clone();
+            ready(Ok(Talker { peer, log }))
+        };
+        let keyed = Keyed::new("keys", &program.node, factory);
+        program.tree.start_child(keyed).await.unwrap();
+    });
+    scene.cluster.run_for(5 * SECOND);
+
+    scene.tell(A, Msg::Fetch(MANY));
+    scene.cluster.run_for(8 * SECOND);
+    assert_eq!(scene.log.locked().handled, Vec::from_iter(0..MANY));
+}
+
+#[test]
+fn asker_accepts_the_local_tells_that_it_waits_for_through_another_node() {
+    let mut scene = Scene::new();
+    let asker = scene.spawn(A, B);
+    scene.spawn(B, BESIDE_A);
+    scene.spawn_with_peer(BESIDE_A, asker);
+    scene.tell(A, Msg::Delegate(MANY));
+    scene.cluster.run_for(8 * SECOND);
+    assert_eq!(scene.log.locked().handled, Vec::from_iter(0..MANY));
+}
+
+#[test]
+fn local_sender_outside_a_cycle_waits_for_a_slow_asker() {
+    let mut scene = Scene::new();
+    let asker = scene.spawn(A, B);
+    scene.spawn(B, A);
+    scene.spawn_with_peer(BESIDE_A, asker);
+    scene.tell(A, Msg::AwaitSleep(20 * SECOND));
+    scene.cluster.run_for(SECOND);
+    scene.tell(BESIDE_A, Msg::Send(MANY, None));
+    scene.cluster.run_for(15 * SECOND);
+    assert_eq!(scene.log.locked().accepted, CAPACITY);
+
+    scene.cluster.run_for(10 * SECOND);
     assert_eq!(scene.log.locked().handled, Vec::from_iter(0..MANY));
 }
 

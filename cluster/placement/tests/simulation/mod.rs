@@ -29,6 +29,7 @@
 //! The network is that of the simulation of `App`. It is included by path, so that these tests do
 //! not have to build that crate.
 
+mod buffers;
 mod calls;
 mod cases;
 mod cluster;

@@ -542,7 +542,8 @@ fn poll_ticket(
     wait: &mut ExternalWait,
     cx: &mut Context<'_>,
 ) -> Poll<Result<(), Unsent>> {
-    wait.report_if_probed(&TellTo(target));
+    // A probe would miss a tell that has a waker of its own, as in a `FuturesUnordered`.
+    wait.report(&TellTo(target));
     if wait.poll_ended(cx).is_ready() && target.cancel(ticket) {
         return Poll::Ready(Err(Unsent::Full));
     }

@@ -60,6 +60,7 @@ pub(crate) trait Watchable {
     /// Returns the wakers of tickets greater than `after`, up to and including `last`.
     fn wakers(&self, after: Option<u64>, last: u64) -> Vec<Waker>;
     fn holds(&self, ticket: u64) -> bool;
+    fn has_senders(&self) -> bool;
 }
 
 /// A waiting sender.
@@ -255,6 +256,10 @@ impl<T> Watchable for WaitList<T> {
 
     fn holds(&self, ticket: u64) -> bool {
         matches!(self.senders(), Some(senders) if senders.holds(ticket))
+    }
+
+    fn has_senders(&self) -> bool {
+        !self.is_empty()
     }
 }
 

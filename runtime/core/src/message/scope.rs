@@ -242,7 +242,12 @@ pub(crate) fn probe() -> Probe {
 /// running while the guest waits for a reply.
 #[inline]
 pub(crate) fn is_probed() -> bool {
-    PROBE.load() != Probe::No && current() & 1 == 0
+    PROBE.load() != Probe::No && !is_guest()
+}
+
+#[inline]
+pub(crate) fn is_guest() -> bool {
+    current() & 1 == 1
 }
 
 #[inline]

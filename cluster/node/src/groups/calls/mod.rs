@@ -2,6 +2,7 @@
 
 mod ask;
 mod blocking;
+pub(super) mod buffer;
 pub(super) mod hints;
 pub(crate) mod keyed;
 mod monitor;

@@ -1,12 +1,14 @@
 //! Calls to the current holder of a name.
 //!
-//! A call waits in its caller's task, so there is no buffer whose messages could be lost. It is sent
-//! only over an established link. Otherwise, a call that follows a crash would be queued for a link
-//! that never opens, and would fail although the next holder could handle it.
+//! A call waits in its caller's task, so that a failure can return its message. Only a tell that
+//! would deadlock there goes to a [`Buffer`].
+//!
+//! A call is sent only over an established link. Otherwise, a call that follows a crash would be
+//! queued for a link that never opens, and would fail although the next holder could handle it.
 
 use std::{
     future::{pending, poll_fn},
-    pin::pin,
+    pin::{Pin, pin},
     sync::{Arc, Mutex, Weak},
     task::{Context, Waker},
     time::Duration,
@@ -23,7 +25,10 @@ use treewarden_runtime::{
     AskError, MessageContext, TellError, plumbing::waits::ExternalWait, routing::AskTerms, wire,
 };
 
-use super::ask::Question;
+use super::{
+    ask::Question,
+    buffer::{Buffer, Delivery},
+};
 use crate::{
     groups::{
         Address, ClusterGroups, ClusterRef, ClusterTellError, Found,
@@ -189,10 +194,15 @@ impl<M: RemoteMessage> Named<M> {
         .into()
     }
 
-    /// Returns the holder, unless it is known to be unreachable or stopped.
+    /// Returns the holder, unless it is known to be unreachable or stopped, or a message to it would
+    /// overtake the caller's buffered tells.
     pub(super) fn running_holder(&self) -> Option<ClusterRef<M>> {
         let holder = self.cached()?;
-        (!holder.is_stopped).then_some(holder.actor)
+        (!holder.is_stopped && self.own_buffer().is_none()).then_some(holder.actor)
+    }
+
+    fn own_buffer(&self) -> Option<Arc<Buffer>> {
+        self.groups.directory.buffers.of_caller(&self.name)
     }
 
     fn cached(&self) -> Option<Holder<M>> {
@@ -253,11 +263,25 @@ impl<M: RemoteMessage> Named<M> {
 
     pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
         let mut deadline = Instant::now() + self.wait_time;
+        if let Some(buffer) = self.own_buffer() {
+            return self.tell_later(buffer, message, deadline).await;
+        }
+
         loop {
             let holder = match self.wait_for_holder(deadline, Call::Tell).await {
                 Ok(holder) => holder,
                 Err(reason) => return Err(self.tell_error(reason, message)),
             };
+
+            // A node that leaves may close its links before the next holder starts, so only its
+            // tells go to the singleton that waits for them.
+            let directory = &self.groups.directory;
+            if holder.diversion.is_some()
+                && !(directory.is_leaving)()
+                && let Some(buffer) = directory.buffers.open(&self.name)
+            {
+                return self.tell_later(buffer, message, deadline).await;
+            }
 
             let told = if holder.is_stopped {
                 Err(ClusterTellError::Local(TellError::Stopped(message)))
@@ -291,6 +315,44 @@ impl<M: RemoteMessage> Named<M> {
         }
     }
 
+    /// Adds a tell to the caller's buffer. The box keeps the future of other tells small.
+    fn tell_later(
+        &self,
+        buffer: Arc<Buffer>,
+        message: M,
+        deadline: Instant,
+    ) -> Pin<Box<dyn Future<Output = Result<(), ClusterTellError<M>>> + Send + '_>> {
+        Box::pin(async move {
+            let reserved =
+                wait_for_buffer(&self.name, Call::Tell, deadline, buffer.reserve()).await;
+            let permit = match reserved {
+                Ok(permit) => permit,
+                Err(reason) => return Err(self.tell_error(reason, message)),
+            };
+            if self.groups.directory.links().is_none() {
+                return Err(self.tell_error(NoHolder::ShutDown, message));
+            }
+            buffer.push(&self.groups, permit, self.delivery(message));
+            Ok(())
+        })
+    }
+
+    /// Returns the sending of a buffered tell. It has no time limit, because its message cannot be
+    /// returned.
+    fn delivery(&self, message: M) -> Delivery {
+        let limits = WaitLimits::default().time(Duration::MAX);
+        let named = Self::new(
+            self.groups.clone(),
+            &self.name,
+            self.provider.clone(),
+            limits,
+        );
+        Box::pin(async move {
+            let told = Arc::new(named).tell(message).await;
+            told.map_err(|error| error.to_string())
+        })
+    }
+
     /// Asks the holder of the name. If the holder has not handled the request because it has
     /// stopped or has no link, waits for a holder again and repeats the request.
     ///
@@ -318,6 +380,11 @@ impl<M: RemoteMessage> Named<M> {
         // attempt. The links are needed only for that, and a waiting call must not keep them alive.
         let request = Repeatable::new(&links, question)?;
         drop(links);
+
+        if let Some(buffer) = self.own_buffer() {
+            let sent = wait_for_earlier_tells(&self.name, buffer, deadline).await;
+            sent.map_err(|reason| self.ask_error(reason))?;
+        }
 
         loop {
             let holder = self.wait_for_holder(deadline, Call::Ask).await;
@@ -641,6 +708,29 @@ async fn until_diverted(name: &str, provider: &str, call: Call) -> Diversion {
 
     let ending = poll_fn(|cx| wait.poll_ended(cx)).await;
     *ending.downcast().expect("only an inspection ends a wait")
+}
+
+/// Lets a call wait for its caller's buffer. A tell fails if the singleton waits for that caller.
+async fn wait_for_buffer<T>(
+    name: &str,
+    call: Call,
+    deadline: Instant,
+    wait: impl Future<Output = T>,
+) -> Result<T, NoHolder> {
+    tokio::select! {
+        biased;
+        result = timeout_at(deadline, wait) => result.map_err(|_| NoHolder::TimedOut),
+        _ = until_diverted(name, name, call) => Err(NoHolder::TooManyCalls),
+    }
+}
+
+/// Keeps an ask from overtaking the buffered tells of its caller.
+fn wait_for_earlier_tells(
+    name: &str,
+    buffer: Arc<Buffer>,
+    deadline: Instant,
+) -> Pin<Box<dyn Future<Output = Result<(), NoHolder>> + Send + '_>> {
+    Box::pin(async move { wait_for_buffer(name, Call::Ask, deadline, buffer.until_sent()).await })
 }
 
 /// Returns whether a call can proceed without waiting for a new link.

@@ -1,4 +1,4 @@
-//! Starts a search from each exposed actor that holds up messages from other nodes, and takes none.
+//! Starts a search from each actor that holds up its senders, and takes no message.
 
 use std::{
     collections::BTreeMap,
@@ -7,9 +7,13 @@ use std::{
 };
 
 use tokio::time::Instant;
+use treewarden_runtime::plumbing::waits::{Inspected, with_waiting_senders};
 
 use super::search::Search;
-use crate::groups::{Address, ClusterGroups, Directory};
+use crate::{
+    groups::{Address, ClusterGroups, Directory},
+    remote::LinksShared,
+};
 
 /// A search starts if an actor has taken no message between two checks, which are at least this far
 /// apart.
@@ -17,8 +21,16 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(1500);
 
 pub(in crate::groups) struct BacklogWatch {
     checked_at: Instant,
-    /// The names for whose mailboxes received messages waited at the last check.
-    backlogged: BTreeMap<Arc<str>, Backlogged>,
+    /// The actors that held up their senders at the last check.
+    backlogged: BTreeMap<Mailbox, Backlogged>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Mailbox {
+    /// The [identity](Inspected::identity) of the actor.
+    actor: usize,
+    /// The name under which received messages wait. It is empty for local senders.
+    target: String,
 }
 
 struct Backlogged {
@@ -43,45 +55,62 @@ impl BacklogWatch {
         let since = std::mem::replace(&mut self.checked_at, Instant::now());
 
         let mut earlier = std::mem::take(&mut self.backlogged);
-        for name in links.names_with_backlog() {
-            let Some(actor) = links.inspected(&name) else {
-                continue;
+        let mut check = |actor: Inspected, target: &str| {
+            let mailbox = Mailbox {
+                actor: actor.identity(),
+                target: target.to_owned(),
             };
             let handled = actor.handled();
-            let search = match earlier.remove(&name).filter(|last| last.handled == handled) {
+            let search = match earlier
+                .remove(&mailbox)
+                .filter(|last| last.handled == handled)
+            {
                 None => Weak::new(),
                 Some(last) if last.search.strong_count() > 0 => last.search,
                 Some(_) => {
-                    let origin = Address {
+                    let address = Address {
                         node: links.id(),
-                        target: name.to_string(),
+                        target: target.to_owned(),
                     };
-                    start_search(
-                        ClusterGroups::new(directory.clone()),
-                        origin,
-                        handled,
-                        since,
-                    )
+                    start_search(ClusterGroups::new(directory.clone()), actor, address, since)
                 }
             };
-            self.backlogged.insert(name, Backlogged { handled, search });
+            self.backlogged
+                .insert(mailbox, Backlogged { handled, search });
+        };
+
+        for name in links.names_with_backlog() {
+            if let Some(actor) = links.inspected(&name) {
+                check(actor, &name);
+            }
+        }
+        for actor in with_waiting_senders(&directory.system) {
+            check(actor, "");
         }
     }
 }
 
-/// Searches until the actor takes a message or loses its name. The result is alive for that time.
-fn start_search(groups: ClusterGroups, origin: Address, handled: u64, since: Instant) -> Weak<()> {
+/// Searches until the actor takes a message or holds up no sender. The result is alive for that time.
+fn start_search(
+    groups: ClusterGroups,
+    actor: Inspected,
+    address: Address,
+    since: Instant,
+) -> Weak<()> {
     let running = Arc::new(());
     let search = Arc::downgrade(&running);
 
+    let handled = actor.handled();
+    let mut rounds = Search::new(groups.clone(), actor.clone(), address.clone(), None, since);
     let directory = groups.directory.clone();
-    let target = origin.target.clone();
     let is_stuck = move || {
-        let actor = directory.links().and_then(|links| links.inspected(&target));
-        actor.is_some_and(|actor| actor.handled() == handled)
+        let has_senders = |links: Arc<LinksShared>| match &*address.target {
+            "" => actor.has_waiting_senders(),
+            name => links.inspected(name).is_some(),
+        };
+        actor.handled() == handled && directory.links().is_some_and(has_senders)
     };
 
-    let mut rounds = Search::new(groups.clone(), origin, None, since);
     groups.detach(async move {
         while is_stuck() {
             rounds.round().await;

@@ -33,6 +33,7 @@ const DIVERSION_TIMEOUT: Duration = Duration::from_millis(100);
 /// The tells that a search must find.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Goal {
+    /// Its target is empty if the origin holds up only local senders.
     pub(super) origin: Address,
     /// The name that the origin is about to get or has withdrawn. Tells that wait for it are diverted.
     pub(super) singleton: Option<String>,
@@ -86,7 +87,10 @@ impl Endpoint<Request> for Inspector {
         };
         task::detach(async move {
             let groups = ClusterGroups::new(directory);
-            let findings = inspect(&groups, &request.party, &request.goal).await;
+            let findings = match local_actor(&groups, &request.party) {
+                Some(actor) => inspect(&actor, &request.goal).await,
+                None => Findings::default(),
+            };
             request.reply.send(findings);
         });
         Offered::Taken
@@ -102,14 +106,10 @@ impl Endpoint<Request> for Inspector {
     }
 }
 
-/// Returns what a party of this node waits for. A tell that this diverts has been sent by then, so a
+/// Returns what an actor of this node waits for. A tell that this diverts has been sent by then, so a
 /// later flush covers it.
-pub(super) async fn inspect(groups: &ClusterGroups, party: &Party, goal: &Goal) -> Findings {
+pub(super) async fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
     let mut findings = Findings::default();
-    let Some(actor) = local_actor(groups, party) else {
-        return findings;
-    };
-
     let (unsent, mut diverted) = mpsc::channel(1);
     for found in actor.external_waits() {
         let Some(CallWait { party, is_tell }) = CallWait::of(&found.subject) else {
@@ -138,7 +138,7 @@ pub(super) async fn inspect(groups: &ClusterGroups, party: &Party, goal: &Goal) 
     findings
 }
 
-fn local_actor(groups: &ClusterGroups, party: &Party) -> Option<Inspected> {
+pub(super) fn local_actor(groups: &ClusterGroups, party: &Party) -> Option<Inspected> {
     match party {
         Party::Exposed(address) => groups.directory.links()?.inspected(&address.target),
         Party::Key { set, key } => groups.actor_of_key(set, key),

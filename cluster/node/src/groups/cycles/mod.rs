@@ -3,7 +3,7 @@
 //! Each of them has an *origin*, which is an actor that a tell waits for:
 //!
 //! - A [singleton](singleton) has no name during its start and its handover.
-//! - The [full mailbox](flood) of an exposed actor holds up its senders on other nodes.
+//! - The [full mailbox](flood) of an actor holds up its senders, on this node or on others.
 //!
 //! The node of the origin runs a [search](search). It follows the waits of the origin from node to
 //! node, and has found a cycle if it arrives at a tell that waits for the origin. Each node
@@ -66,7 +66,8 @@ impl Describe for CallWait {
     }
 }
 
-/// The ending of a tell's wait for a singleton. The tell goes to the origin, and then drops this.
+/// The ending of a tell's wait for a singleton. The tell goes to a buffer or to the origin, and
+/// then drops this.
 #[derive(Clone)]
 pub(super) struct Diversion {
     pub(super) origin: Arc<Address>,

@@ -7,11 +7,14 @@ use std::{
 };
 
 use tokio::time::{Instant, sleep};
-use treewarden_runtime::MessageContext;
+use treewarden_runtime::{
+    MessageContext,
+    plumbing::waits::{IndirectWait, Inspected},
+};
 
 use super::{
     Party,
-    inspection::{Findings, Goal, Request, TARGET, inspect},
+    inspection::{Findings, Goal, Request, TARGET, inspect, local_actor},
 };
 use crate::{
     groups::{
@@ -34,29 +37,36 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) struct Search {
     groups: ClusterGroups,
+    origin: Inspected,
     goal: Goal,
     last_cycle_at: Instant,
     /// The overdraft of each node that has had a sender in a cycle. They end with the search.
     overdrafts: BTreeMap<NodeId, Arc<Overdraft>>,
+    /// The origin's waits for the local actors that the last round has reached. With these, the
+    /// system's detector ends the cycles that have a local wait for capacity.
+    indirect_waits: Vec<IndirectWait>,
 }
 
 impl Search {
     /// Creates the search from an origin that has held up its tells from `since` on.
     pub(super) fn new(
         groups: ClusterGroups,
-        origin: Address,
+        origin: Inspected,
+        address: Address,
         singleton: Option<String>,
         since: Instant,
     ) -> Self {
         Self {
             groups,
+            origin,
             goal: Goal {
-                origin,
+                origin: address,
                 singleton,
                 refuses_tells: false,
             },
             last_cycle_at: since,
             overdrafts: BTreeMap::new(),
+            indirect_waits: Vec::new(),
         }
     }
 
@@ -70,26 +80,41 @@ impl Search {
     ///
     /// An actor reports its waits after it was inspected, so each round gets one actor further.
     pub(super) async fn round(&mut self) -> bool {
-        let mut has_diverted = false;
-        let mut visited = BTreeSet::new();
-        let mut unvisited = vec![Party::Exposed(self.goal.origin.clone())];
+        self.indirect_waits.clear();
+        let handled = self.origin.handled();
+        let me = self.goal.origin.node.clone();
+
+        let findings = inspect(&self.origin, &self.goal).await;
+        self.act_on(&findings, &me);
+        let mut has_diverted = findings.has_diverted;
+        let mut unvisited = findings.awaited;
+
+        let mut visited = BTreeSet::from([Party::Exposed(self.goal.origin.clone())]);
         while let Some(party) = unvisited.pop() {
             if !visited.insert(party.clone()) {
                 continue;
             }
             for node in self.nodes_of(&party) {
-                let findings = self.inspect_on(&node, &party).await;
-                if findings.has_diverted || findings.needs_credit {
-                    self.last_cycle_at = Instant::now();
-                }
-                if findings.needs_credit {
-                    self.make_room_for(node);
-                }
+                let findings = if node == me {
+                    self.inspect_here(&party, handled).await
+                } else {
+                    self.inspect_on(&node, &party).await
+                };
+                self.act_on(&findings, &node);
                 has_diverted |= findings.has_diverted;
                 unvisited.extend(findings.awaited);
             }
         }
         has_diverted
+    }
+
+    fn act_on(&mut self, findings: &Findings, node: &NodeId) {
+        if findings.has_diverted || findings.needs_credit {
+            self.last_cycle_at = Instant::now();
+        }
+        if findings.needs_credit {
+            self.make_room_for(node.clone());
+        }
     }
 
     /// Lets the messages of `node` overdraw the origin's mailbox, as a cycle on one node does. Once
@@ -105,14 +130,14 @@ impl Search {
             .names_with_backlog()
             .iter()
             .any(|name| **name == *target);
-        let Some(origin) = links.inspected(target).filter(|_| has_backlog) else {
+        if !has_backlog {
             return;
-        };
+        }
 
         match self.overdrafts.get(&node) {
             None => {
                 tracing::warn!(
-                    path = %origin.path(), sender = %node,
+                    path = %self.origin.path(), sender = %node,
                     "deadlock across nodes: this actor waits for an actor that waits for capacity in \
                      its mailbox. The mailbox now accepts that node's messages beyond the capacity, up \
                      to a limit. To remove the cycle, return results as replies and ask in `Context::pipe`"
@@ -122,7 +147,7 @@ impl Search {
             }
             Some(overdraft) if overdraft.is_used_up() && !self.goal.refuses_tells => {
                 tracing::warn!(
-                    path = %origin.path(), sender = %node,
+                    path = %self.origin.path(), sender = %node,
                     "deadlock across nodes: this actor's mailbox has used up its overdraft, so the tells \
                      of the cycle are returned to their senders (`RemoteTellError::Full`). Send less in \
                      one handler, or give this actor an unbounded mailbox"
@@ -149,12 +174,19 @@ impl Search {
         }
     }
 
+    /// Inspects a party of this node. The origin had taken `handled` messages at the start of the round.
+    async fn inspect_here(&mut self, party: &Party, handled: u64) -> Findings {
+        let is_other = |actor: &Inspected| actor.identity() != self.origin.identity();
+        let Some(actor) = local_actor(&self.groups, party).filter(is_other) else {
+            return Findings::default();
+        };
+        let wait = self.origin.wait_indirectly_for(&actor, handled);
+        self.indirect_waits.push(wait);
+        inspect(&actor, &self.goal).await
+    }
+
     /// Finds nothing on a node that does not respond. The next round tries it again.
     async fn inspect_on(&self, node: &NodeId, party: &Party) -> Findings {
-        if *node == self.goal.origin.node {
-            return inspect(&self.groups, party, &self.goal).await;
-        }
-
         let directory = &self.groups.directory;
         let can_respond = directory
             .with(|state| state.replica.is_reachable(node) && !state.without_flush.contains(node));

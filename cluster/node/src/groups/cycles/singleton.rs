@@ -1,12 +1,13 @@
 //! Ends the cycles through a singleton that has no name.
 //!
 //! A tell to that name waits for the next holder, which exists only after the singleton has started or
-//! stopped. If the singleton waits for the sender, the tell is *diverted* to it instead.
+//! stopped. If the singleton waits for the sender, the tell is *diverted*. It goes to a
+//! [buffer](crate::groups::calls::buffer), or to the singleton itself if the sender's node leaves.
 
 use std::pin::Pin;
 
 use tokio::{sync::Notify, time::Instant};
-use treewarden_runtime::ActorRef;
+use treewarden_runtime::{ActorRef, plumbing::waits::Inspected};
 
 use super::search::Search;
 use crate::{
@@ -17,12 +18,17 @@ use crate::{
 type Work<'a> = Pin<&'a mut (dyn Future<Output = ()> + Send)>;
 
 impl ClusterGroups {
-    /// Diverts tells to a starting singleton, until it has its name or is gone.
-    pub(in crate::groups) fn divert_during_start(&self, name: &str, origin: Address) {
+    /// Diverts the tells that a starting singleton waits for, until it has its name or is gone.
+    pub(in crate::groups) fn divert_during_start(
+        &self,
+        name: &str,
+        actor: Inspected,
+        origin: Address,
+    ) {
         let groups = self.clone();
         let name = name.to_owned();
         self.detach(async move {
-            let mut search = groups.search_from(&name, origin.clone());
+            let mut search = groups.search_from(&name, actor, origin.clone());
             search.pause().await;
             while groups.is_starting(&name, &origin.target) {
                 search.round().await;
@@ -31,7 +37,7 @@ impl ClusterGroups {
         });
     }
 
-    /// Diverts tells to a singleton in its handover, until `work` is done.
+    /// Diverts the tells that a singleton in its handover waits for, until `work` is done.
     ///
     /// Returns whether there were any. The last one may then still be on its way.
     #[doc(hidden)]
@@ -41,12 +47,18 @@ impl ClusterGroups {
         actor: &ActorRef<M>,
         work: Work<'a>,
     ) -> Pin<Box<dyn Future<Output = bool> + Send + 'a>> {
-        let search = self.search_from(name, self.address(actor));
+        let search = self.search_from(name, Inspected::of(actor), self.address(actor));
         divert_during(search, work)
     }
 
-    fn search_from(&self, name: &str, origin: Address) -> Search {
-        Search::new(self.clone(), origin, Some(name.to_owned()), Instant::now())
+    fn search_from(&self, name: &str, actor: Inspected, origin: Address) -> Search {
+        Search::new(
+            self.clone(),
+            actor,
+            origin,
+            Some(name.to_owned()),
+            Instant::now(),
+        )
     }
 }
 

@@ -19,8 +19,9 @@ use std::{
 use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
 
-use super::Target;
+use super::{Registration, Target};
 use crate::{
+    System,
     actor::reference::ActorRef,
     message::scope::{self, Waiter},
 };
@@ -52,6 +53,19 @@ struct Entry {
     end: Option<oneshot::Sender<Ending>>,
 }
 
+/// A handler or a task of an actor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Caller(Waiter);
+
+impl Caller {
+    /// Returns the caller on this thread. A guest is none, because its host keeps running while the
+    /// guest waits.
+    #[must_use]
+    pub fn current() -> Option<Self> {
+        scope::waiter().filter(|_| !scope::is_guest()).map(Self)
+    }
+}
+
 /// One wait of a handler or a task. Inspections see it from its report until it is dropped.
 #[derive(Debug, Default)]
 pub struct ExternalWait(Option<Box<Reported>>);
@@ -67,7 +81,7 @@ impl ExternalWait {
     #[cold]
     pub fn report(&mut self, describe: &dyn Describe) {
         static REPORTED: AtomicU64 = AtomicU64::new(0);
-        let (None, Some(waiter)) = (&self.0, scope::waiter()) else {
+        let (None, Some(Caller(waiter))) = (&self.0, Caller::current()) else {
             return;
         };
 
@@ -80,14 +94,6 @@ impl ExternalWait {
         };
         WAITS.locked().insert(key, entry);
         self.0 = Some(Box::new(Reported { key, ended }));
-    }
-
-    /// Reports a wait that is common and usually short, but only if its actor is being probed.
-    #[inline]
-    pub fn report_if_probed(&mut self, describe: &dyn Describe) {
-        if scope::is_probed() {
-            self.report(describe);
-        }
     }
 
     /// Returns the value with which a search has ended the wait. It is then no longer reported.
@@ -133,8 +139,8 @@ impl<F: Future + Unpin> Future for Reporting<'_, F> {
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<F::Output> {
         let this = &mut *self;
         let polled = Pin::new(&mut this.future).poll(cx);
-        if polled.is_pending() {
-            this.wait.report_if_probed(this.describe);
+        if polled.is_pending() && scope::is_probed() {
+            this.wait.report(this.describe);
         }
         polled
     }
@@ -161,6 +167,26 @@ impl Inspected {
     #[must_use]
     pub fn path(&self) -> Arc<str> {
         self.0.core().path()
+    }
+
+    /// Returns a number that no other actor has while this one exists.
+    #[must_use]
+    pub fn identity(&self) -> usize {
+        self.0.address()
+    }
+
+    /// Returns whether local senders wait for capacity in the actor's mailbox.
+    #[must_use]
+    pub fn has_waiting_senders(&self) -> bool {
+        self.0.has_waiting_senders()
+    }
+
+    /// Records that the external waits of this actor lead to `other`, so that the detector can end a
+    /// cycle through both. That holds while this actor has taken exactly `handled` messages.
+    pub fn wait_indirectly_for(&self, other: &Self, handled: u64) -> IndirectWait {
+        IndirectWait {
+            _registration: Registration::indirect(self.0.clone(), other.0.clone(), handled),
+        }
     }
 
     /// Returns the number of messages that the actor has taken.
@@ -190,6 +216,25 @@ impl Inspected {
             }
         }
         found
+    }
+}
+
+/// Returns the actors of `system` for whose mailboxes local senders have recently waited.
+#[must_use]
+pub fn with_waiting_senders(system: &System) -> Vec<Inspected> {
+    let watched = system.deadlock_detector().watched();
+    watched.into_iter().map(Inspected).collect()
+}
+
+/// Keeps the result of [`Inspected::wait_indirectly_for`] in the detector until it is dropped.
+#[must_use]
+pub struct IndirectWait {
+    _registration: Registration,
+}
+
+impl fmt::Debug for IndirectWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("IndirectWait").finish_non_exhaustive()
     }
 }
 

@@ -79,6 +79,7 @@ pub(crate) trait Target: Send + Sync {
     /// Returns a snapshot of the senders that wait for capacity, or `None` if there are none. The
     /// next sender then restarts the watch.
     fn waiting_senders(&self) -> Option<WaitersView>;
+    fn has_waiting_senders(&self) -> bool;
     /// Wakes the senders with tickets greater than `after`, up to and including `last`.
     fn wake_senders(&self, after: Option<u64>, last: u64);
     fn is_sender_waiting(&self, ticket: u64) -> bool;
@@ -105,6 +106,10 @@ impl<M: Send + 'static> Target for Cell<M> {
 
     fn waiting_senders(&self) -> Option<WaitersView> {
         self.queue.with_line(|line| line.look())
+    }
+
+    fn has_waiting_senders(&self) -> bool {
+        self.queue.with_line(|line| line.has_senders())
     }
 
     fn wake_senders(&self, after: Option<u64>, last: u64) {

@@ -84,6 +84,13 @@ impl DeadlockDetector {
         }
     }
 
+    /// Returns the actors whose wait lists are watched.
+    pub(super) fn watched(&self) -> Vec<Arc<dyn Target>> {
+        let watched = self.lists.locked();
+        let targets = watched.lists.iter().map(|list| list.target.upgrade());
+        targets.flatten().collect()
+    }
+
     /// Starts the checking task of the current runtime, unless it runs or no list is watched.
     #[cold]
     pub(crate) fn start_checker(self: &Arc<Self>) {

@@ -48,6 +48,12 @@ pub(crate) enum Wait {
     },
     /// Capacity in a work queue, which any of its workers can free.
     Workers,
+    /// An actor that the [external](super::external) waits of `origin` lead to. The wait ends when
+    /// `origin` has taken more than `handled` messages.
+    Indirect {
+        origin: Arc<dyn Target>,
+        handled: u64,
+    },
 }
 
 impl Wait {
@@ -106,7 +112,7 @@ impl Entry {
     fn place(&self) -> Option<Place> {
         match self.wait {
             Wait::Capacity { ticket } => Some((self.targets[0].address(), ticket)),
-            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers => None,
+            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers | Wait::Indirect { .. } => None,
         }
     }
 
@@ -117,6 +123,10 @@ impl Entry {
                 self.breaks.is_none() && self.targets[0].is_sender_waiting(ticket)
             }
             Wait::Workers => self.breaks.is_none(),
+            Wait::Indirect {
+                ref origin,
+                handled,
+            } => origin.core().handled() == handled,
             Wait::Reply(_) | Wait::Tasks { .. } => true,
         }
     }
@@ -189,7 +199,7 @@ impl Waits {
                 Wait::Capacity { .. } if entry.targets[0].can_overdraw() => 0,
                 Wait::Workers => 1,
                 Wait::Capacity { .. } => 2,
-                Wait::Reply(_) | Wait::Tasks { .. } => return None,
+                Wait::Reply(_) | Wait::Tasks { .. } | Wait::Indirect { .. } => return None,
             };
             Some((rank, position))
         });
@@ -313,6 +323,30 @@ impl Registration {
     fn new(wait: Wait, targets: Vec<Arc<dyn Target>>, waker: &Waker) -> Option<Box<Self>> {
         let waiter = scope::waiter()?;
         let detector = targets.first()?.core().system.deadlock_detector().clone();
+        Some(Box::new(Self::add(detector, waiter, wait, targets, waker)))
+    }
+
+    /// Registers a [`Wait::Indirect`], and breaks the cycles that it closes.
+    pub(super) fn indirect(
+        origin: Arc<dyn Target>,
+        awaited: Arc<dyn Target>,
+        handled: u64,
+    ) -> Self {
+        let detector = origin.core().system.deadlock_detector().clone();
+        let waiter = Waiter::Actor(origin.address());
+        let wait = Wait::Indirect { origin, handled };
+        let registration = Self::add(detector, waiter, wait, vec![awaited], Waker::noop());
+        registration.search(Probe::No);
+        registration
+    }
+
+    fn add(
+        detector: Arc<DeadlockDetector>,
+        waiter: Waiter,
+        wait: Wait,
+        targets: Vec<Arc<dyn Target>>,
+        waker: &Waker,
+    ) -> Self {
         let awaited = match wait {
             Wait::Tasks { first, count, .. } => Awaited::Tasks {
                 actor: waiter.actor(),
@@ -329,11 +363,11 @@ impl Registration {
             is_reported: false,
         };
         let id = detector.waits.locked().graph.add(waiter, awaited, entry);
-        Some(Box::new(Self {
+        Self {
             detector,
             id,
             probes: Pause::default(),
-        }))
+        }
     }
 
     fn search(&self, probe: Probe) {

@@ -1,0 +1,258 @@
+//! The buffer for the tells of a worker that a singleton without its name waits for.
+
+use std::future::ready;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
+use treewarden_base::sync::MutexExt;
+use treewarden_cluster::ActorHandle;
+use treewarden_cluster::remote::{LinkCount, RemoteMessage};
+use treewarden_placement::singleton::Singleton;
+use treewarden_runtime::{Actor, Context, Failure, Reply};
+
+use super::cluster::{Cluster, Kind, SECOND, Stop};
+
+const BUFFER_CAPACITY: usize = 10_000;
+
+/// The machines of the first holder and of its successor.
+const FIRST: usize = 0;
+const NEXT: usize = 2;
+
+#[derive(Serialize, Deserialize)]
+enum Msg {
+    /// Outlasts the time for which a stopping singleton keeps its name.
+    Delay,
+    /// Makes the singleton ask the worker for this many notices.
+    Job(usize),
+    /// Makes the worker tell the singleton this many notices before it replies.
+    Work(usize, Reply<()>),
+    /// Makes the worker ask the singleton for the number of notices.
+    Check,
+    Count(Reply<usize>),
+    Notice(usize),
+}
+
+impl RemoteMessage for Msg {
+    const NAME: &'static str = "test/buffered";
+    const VERSION: u32 = 1;
+}
+
+#[derive(Default)]
+struct Log {
+    failing_starts: usize,
+    jobs: usize,
+    accepted: usize,
+    returned_as_full: usize,
+    notices: Vec<usize>,
+    counted: Option<usize>,
+}
+
+/// The singleton or its worker.
+#[derive(Clone)]
+struct Member {
+    peer: ActorHandle<Msg>,
+    log: Arc<Mutex<Log>>,
+}
+
+impl Actor for Member {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn started(&mut self, _: &mut Context<Self>) -> Result<(), Failure> {
+        if self.log.locked().failing_starts == 0 {
+            return Ok(());
+        }
+        self.log.locked().failing_starts -= 1;
+        self.peer.ask(|done| Msg::Work(1, done)).await?;
+        Err(Failure::msg("the start fails"))
+    }
+
+    async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        match message {
+            Msg::Delay => sleep(2 * SECOND + SECOND / 5).await,
+            Msg::Job(count) => {
+                self.peer.ask(|done| Msg::Work(count, done)).await?;
+                self.log.locked().jobs += 1;
+            }
+            Msg::Work(count, done) => {
+                for _ in 0..count {
+                    let number = self.log.locked().accepted;
+                    let told = self.peer.tell(Msg::Notice(number)).await;
+                    let mut log = self.log.locked();
+                    match told {
+                        Ok(()) => log.accepted += 1,
+                        Err(error) => log.returned_as_full += usize::from(error.is_full()),
+                    }
+                }
+                done.send(());
+            }
+            Msg::Check => {
+                let counted = self.peer.ask(Msg::Count).await?;
+                self.log.locked().counted = Some(counted);
+            }
+            Msg::Count(reply) => reply.send(self.log.locked().notices.len()),
+            Msg::Notice(number) => self.log.locked().notices.push(number),
+        }
+        Ok(())
+    }
+}
+
+struct Scene {
+    cluster: Cluster,
+    log: Arc<Mutex<Log>>,
+}
+
+impl Scene {
+    fn with_worker_on(machine: usize) -> Self {
+        let mut cluster = Cluster::new(0, 3, Duration::ZERO);
+        for machine in 0..3 {
+            cluster.start(machine, Kind::Plain);
+            cluster.run_for(SECOND);
+        }
+
+        let log = Arc::<Mutex<Log>>::default();
+        let for_worker = log.clone();
+        cluster.on(machine, async move |program| {
+            let groups = program.node.groups();
+            let worker = program.node.system().spawn(Member {
+                peer: groups.named("z"),
+                log: for_worker,
+            });
+            groups.register("worker", &worker).unwrap();
+        });
+        cluster.run_for(SECOND);
+        Self { cluster, log }
+    }
+
+    fn declare(mut self, machines: &[usize]) -> Self {
+        for machine in machines {
+            let log = self.log.clone();
+            self.cluster.on(*machine, async move |program| {
+                let peer = program.node.groups().named("worker");
+                let member = Member { peer, log };
+                let factory = move |_| ready(Ok(member.clone()));
+                let singleton = Singleton::new("z", &program.node, factory);
+                program.tree.start_child(singleton).await.unwrap();
+            });
+            self.cluster.run_for(5 * SECOND);
+        }
+        self
+    }
+
+    /// Sends jobs that the singleton handles without its name if it stops now.
+    fn send_late_jobs(&mut self, jobs: usize, notices: usize) {
+        self.cluster.on(FIRST, async move |program| {
+            let singleton = program.node.groups().named("z");
+            assert!(singleton.tell(Msg::Delay).await.is_ok());
+            for _ in 0..jobs {
+                assert!(singleton.tell(Msg::Job(notices)).await.is_ok());
+            }
+        });
+    }
+
+    fn stop_first(&mut self, order: Stop) {
+        self.cluster.stop(FIRST, order);
+        self.cluster.run_for(10 * SECOND);
+    }
+
+    #[track_caller]
+    fn assert_handled(&self, jobs: usize, notices: usize) {
+        let log = self.log.locked();
+        assert_eq!(log.jobs, jobs);
+        assert_eq!(log.notices.len(), notices);
+        assert!(log.notices.iter().copied().eq(0..notices));
+    }
+}
+
+#[test]
+fn long_backlog_is_finished_although_each_job_closes_the_cycle() {
+    let mut scene = Scene::with_worker_on(FIRST).declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(1_000, 3);
+    scene.stop_first(Stop::TreeFirst);
+    scene.assert_handled(1_000, 3_000);
+}
+
+#[test]
+fn remote_worker_can_send_more_than_a_mailbox_holds() {
+    for order in [Stop::TreeFirst, Stop::NodeFirst] {
+        let mut scene = Scene::with_worker_on(1).declare(&[FIRST, NEXT]);
+        scene.send_late_jobs(3, 1_000);
+        scene.stop_first(order);
+        scene.assert_handled(3, 3_000);
+    }
+}
+
+#[test]
+fn worker_on_a_leaving_node_tells_the_old_holder() {
+    let mut scene = Scene::with_worker_on(FIRST).declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(20, 2);
+    scene.stop_first(Stop::NodeFirst);
+    scene.assert_handled(20, 40);
+}
+
+#[test]
+fn ask_follows_the_buffered_tells_of_its_caller() {
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(1, 2_000);
+    let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
+
+    let log = scene.log.clone();
+    let checking = scene.cluster.spawn(1, {
+        let worker = scene.cluster.program(1).node.groups().named("worker");
+        async move {
+            while log.locked().accepted == 0 {
+                sleep(SECOND / 1000).await;
+            }
+            assert!(worker.tell(Msg::Check).await.is_ok());
+        }
+    });
+    scene.cluster.join(checking);
+    scene.cluster.join(stopping);
+    scene.cluster.run_for(10 * SECOND);
+    assert_eq!(scene.log.locked().counted, Some(2_000));
+}
+
+#[test]
+fn tell_of_a_cycle_is_returned_once_the_buffer_is_full() {
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(1, BUFFER_CAPACITY + 2);
+    scene.stop_first(Stop::TreeFirst);
+    scene.assert_handled(1, BUFFER_CAPACITY);
+    assert_eq!(scene.log.locked().returned_as_full, 2);
+}
+
+#[test]
+fn tell_of_a_cycle_outlasts_a_failed_start() {
+    let scene = Scene::with_worker_on(1);
+    scene.log.locked().failing_starts = 2;
+    let mut scene = scene.declare(&[FIRST]);
+    scene.cluster.run_for(10 * SECOND);
+    scene.assert_handled(0, 2);
+}
+
+#[test]
+fn buffered_tells_wait_for_a_late_successor() {
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST]);
+    scene.send_late_jobs(2, 2);
+    scene.stop_first(Stop::TreeFirst);
+    scene.cluster.run_for(40 * SECOND);
+    scene.declare(&[NEXT]).assert_handled(2, 4);
+}
+
+#[test]
+fn node_that_leaves_counts_the_buffered_tells_without_a_holder() {
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST]);
+    scene.send_late_jobs(2, 2);
+    scene.stop_first(Stop::TreeFirst);
+
+    let unsent = scene.cluster.on(1, async |program| {
+        let counters = program.node.links().counters();
+        let before = counters.count(LinkCount::MessagesUnsent);
+        program.node.shutdown().await;
+        sleep(SECOND).await;
+        counters.count(LinkCount::MessagesUnsent) - before
+    });
+    assert_eq!(unsent, 4);
+}
