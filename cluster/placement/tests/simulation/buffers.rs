@@ -169,9 +169,9 @@ impl Scene {
 #[test]
 fn long_backlog_is_finished_although_each_job_closes_the_cycle() {
     let mut scene = Scene::with_worker_on(FIRST).declare(&[FIRST, NEXT]);
-    scene.send_late_jobs(1_000, 3);
+    scene.send_late_jobs(1_000, 8);
     scene.stop_first(Stop::TreeFirst);
-    scene.assert_handled(1_000, 3_000);
+    scene.assert_handled(1_000, 8_000);
 }
 
 #[test]
