@@ -40,9 +40,7 @@ pub(crate) struct Directory {
     generation: AtomicU64,
     pub(super) watches: Watches,
     pub(super) hints: Hints,
-    pub(super) buffers: Buffers,
-    /// Returns whether this node has begun to leave.
-    pub(super) is_leaving: Box<dyn Fn() -> bool + Send + Sync>,
+    pub(super) buffers: Arc<Buffers>,
     pub(super) system: System,
     targets: Targets,
     links: Weak<LinksShared>,
@@ -155,12 +153,7 @@ impl Drop for SingletonTree {
 }
 
 impl Directory {
-    pub(crate) fn new(
-        system: &System,
-        replica: Replica,
-        links: Weak<LinksShared>,
-        is_leaving: Box<dyn Fn() -> bool + Send + Sync>,
-    ) -> Arc<Self> {
+    pub(crate) fn new(system: &System, replica: Replica, links: Weak<LinksShared>) -> Arc<Self> {
         Arc::new(Self {
             state: Mutex::new(State {
                 replica,
@@ -175,8 +168,7 @@ impl Directory {
             generation: AtomicU64::new(0),
             watches: Watches::new(),
             hints: Hints::default(),
-            buffers: Buffers::default(),
-            is_leaving,
+            buffers: Arc::default(),
             system: system.clone(),
             targets: Targets::new(system.clone()),
             counters: links
@@ -451,7 +443,7 @@ impl ClusterGroups {
 
         // The registration of the name reports the same error.
         if self.enter(actor, record).is_ok() {
-            self.divert_during_start(name, Inspected::of(actor), self.address(actor));
+            self.divert_while_nameless(name, Inspected::of(actor), self.address(actor));
         }
     }
 
@@ -470,6 +462,7 @@ impl ClusterGroups {
             }
         });
         self.unregister(name);
+        self.divert_while_nameless(name, Inspected::of(actor), self.address(actor));
     }
 
     /// Returns the target of the local singleton with this name, unless it is gone.
@@ -477,13 +470,13 @@ impl ClusterGroups {
         Some(self.directory.locked().singletons.get(name)?.target.clone())
     }
 
-    /// Returns whether a local singleton has yet to get its name, and can still get it.
-    pub(super) fn is_starting(&self, name: &str, target: &str) -> bool {
+    /// Returns whether a local singleton exists, and does not hold its name.
+    pub(super) fn is_nameless(&self, name: &str, target: &str) -> bool {
         let has_links = self.directory.links().is_some();
         let state = self.directory.locked();
-        let is_expected = |one: &LocalSingleton| one.target == target && !one.has_withdrawn;
+        let is_meant = |one: &LocalSingleton| one.target == target;
         has_links
-            && state.singletons.get(name).is_some_and(is_expected)
+            && state.singletons.get(name).is_some_and(is_meant)
             && state.replica.local_claimant(name) != Some(target)
     }
 

@@ -292,17 +292,17 @@ impl Node {
             }
         };
 
-        let has_joined = readiness.has_joined.subscribe();
-        let elections = Elections::new(system, &cluster, &agent, founds, has_joined);
-
         let replica = Replica::new(agent.id(), groups::SYNC_INTERVAL, fresh_seed())
             .with_entries_max(entries_max);
-        let directory = Directory::new(system, replica, links.weak(), elections.follow_leaves());
+        let directory = Directory::new(system, replica, links.weak());
         let directory_actor = groups::server(directory.clone())
             .start(system, &links, "node/directory", groups::TARGET)
             .expect("nothing is exposed yet");
         groups::drain::serve(&links, &directory);
         groups::cycles::serve(&links, &directory);
+
+        let has_joined = readiness.has_joined.subscribe();
+        let elections = Elections::new(system, &cluster, &agent, founds, has_joined);
         elections.waivers.connect(&links);
 
         let inner = Arc::new(Inner {

@@ -101,12 +101,6 @@ impl Elections {
         self.leaves.borrow().are_in_progress()
     }
 
-    /// Returns [`is_leaving`](Self::is_leaving) as a function that does not keep the elections alive.
-    pub(crate) fn follow_leaves(&self) -> Box<dyn Fn() -> bool + Send + Sync> {
-        let leaves = self.leaves.subscribe();
-        Box::new(move || leaves.borrow().are_in_progress())
-    }
-
     pub(super) fn next_number(&self) -> u64 {
         self.created.fetch_add(1, Ordering::Relaxed)
     }

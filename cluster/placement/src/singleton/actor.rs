@@ -5,7 +5,6 @@
 
 use std::{
     fmt,
-    pin::pin,
     sync::{Arc, OnceLock},
     time::Duration,
 };
@@ -79,8 +78,7 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
 /// - Once the name is withdrawn, other actors' calls wait for the next holder. If the old holder's
 ///   handler waits for such a caller, on any node, that caller's tells are buffered for the next
-///   holder. On a node that leaves, they go to the old holder. The caller's ask keeps waiting, so
-///   the handover then exceeds its time.
+///   holder. The caller's ask keeps waiting, so the handover then exceeds its time.
 /// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
 ///   They can therefore tell each other while they finish their calls.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
@@ -365,16 +363,9 @@ impl NameHolder {
         let has_work = || has_work(actor);
         let mut task_wait = TaskWait::default();
         let finished = async {
-            // A diverted tell can arrive after the actor has become idle, so the wait is repeated.
-            let mut has_diverted = true;
-            while has_diverted {
-                let idle = pin!(async {
-                    groups.finish_calls(actor).await;
-                    while !task_wait.is_over(has_work, || host.as_ref().is_some_and(has_tasks)) {
-                        sleep(DRAIN_CHECK_INTERVAL).await;
-                    }
-                });
-                has_diverted = groups.divert_during(&self.name, actor, idle).await;
+            groups.finish_calls(actor).await;
+            while !task_wait.is_over(has_work, || host.as_ref().is_some_and(has_tasks)) {
+                sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };
 

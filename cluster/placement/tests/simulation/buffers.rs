@@ -8,9 +8,11 @@ use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::ActorHandle;
+use treewarden_cluster::groups::ClusterGroups;
 use treewarden_cluster::remote::{LinkCount, RemoteMessage};
+use treewarden_placement::keyed::Keyed;
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::{Actor, Context, Failure, Reply};
+use treewarden_runtime::{Actor, Context, Failure, Mailbox, Overflow, Reply};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
 
@@ -26,8 +28,14 @@ enum Msg {
     Delay,
     /// Makes the singleton ask the worker for this many notices.
     Job(usize),
+    /// Like a job with one notice, but first outlasts a handover.
+    SlowJob,
+    /// Makes the singleton ask the key with this number for four notices.
+    JobForKey(usize),
     /// Makes the worker tell the singleton this many notices before it replies.
     Work(usize, Reply<()>),
+    /// Makes the worker send notices until one is returned.
+    Stream,
     /// Makes the worker ask the singleton for the number of notices.
     Check,
     Count(Reply<usize>),
@@ -52,6 +60,7 @@ struct Log {
 /// The singleton or its worker.
 #[derive(Clone)]
 struct Member {
+    groups: ClusterGroups,
     peer: ActorHandle<Msg>,
     log: Arc<Mutex<Log>>,
 }
@@ -76,6 +85,17 @@ impl Actor for Member {
                 self.peer.ask(|done| Msg::Work(count, done)).await?;
                 self.log.locked().jobs += 1;
             }
+            Msg::SlowJob => {
+                sleep(8 * SECOND).await;
+                self.peer.ask(|done| Msg::Work(1, done)).await?;
+                self.log.locked().jobs += 1;
+            }
+            Msg::JobForKey(key) => {
+                let worker = self.groups.keyed("keys").of(key);
+                worker.ask(|done| Msg::Work(4, done)).await?;
+                sleep(4 * SECOND / 1000).await;
+                self.log.locked().jobs += 1;
+            }
             Msg::Work(count, done) => {
                 for _ in 0..count {
                     let number = self.log.locked().accepted;
@@ -87,6 +107,15 @@ impl Actor for Member {
                     }
                 }
                 done.send(());
+            }
+            Msg::Stream => {
+                for _ in 0..3 * BUFFER_CAPACITY {
+                    let number = self.log.locked().accepted;
+                    if self.peer.tell(Msg::Notice(number)).await.is_err() {
+                        break;
+                    }
+                    self.log.locked().accepted += 1;
+                }
             }
             Msg::Check => {
                 let counted = self.peer.ask(Msg::Count).await?;
@@ -102,6 +131,7 @@ impl Actor for Member {
 struct Scene {
     cluster: Cluster,
     log: Arc<Mutex<Log>>,
+    mailbox: fn() -> Mailbox,
 }
 
 impl Scene {
@@ -117,23 +147,31 @@ impl Scene {
         cluster.on(machine, async move |program| {
             let groups = program.node.groups();
             let worker = program.node.system().spawn(Member {
+                groups: groups.clone(),
                 peer: groups.named("z"),
                 log: for_worker,
             });
             groups.register("worker", &worker).unwrap();
         });
         cluster.run_for(SECOND);
-        Self { cluster, log }
+        Self {
+            cluster,
+            log,
+            mailbox: || Mailbox::bounded(1024),
+        }
     }
 
     fn declare(mut self, machines: &[usize]) -> Self {
         for machine in machines {
             let log = self.log.clone();
+            let mailbox = self.mailbox;
             self.cluster.on(*machine, async move |program| {
-                let peer = program.node.groups().named("worker");
-                let member = Member { peer, log };
+                let groups = program.node.groups();
+                let peer = groups.named("worker");
+                let member = Member { groups, peer, log };
                 let factory = move |_| ready(Ok(member.clone()));
-                let singleton = Singleton::new("z", &program.node, factory);
+                let singleton = Singleton::new("z", &program.node, factory)
+                    .configure_actor(move |child| child.mailbox(mailbox()));
                 program.tree.start_child(singleton).await.unwrap();
             });
             self.cluster.run_for(5 * SECOND);
@@ -168,10 +206,12 @@ impl Scene {
 
 #[test]
 fn long_backlog_is_finished_although_each_job_closes_the_cycle() {
-    let mut scene = Scene::with_worker_on(FIRST).declare(&[FIRST, NEXT]);
-    scene.send_late_jobs(1_000, 8);
-    scene.stop_first(Stop::TreeFirst);
-    scene.assert_handled(1_000, 8_000);
+    for order in [Stop::TreeFirst, Stop::NodeFirst] {
+        let mut scene = Scene::with_worker_on(FIRST).declare(&[FIRST, NEXT]);
+        scene.send_late_jobs(1_000, 8);
+        scene.stop_first(order);
+        scene.assert_handled(1_000, 8_000);
+    }
 }
 
 #[test]
@@ -185,11 +225,60 @@ fn remote_worker_can_send_more_than_a_mailbox_holds() {
 }
 
 #[test]
-fn worker_on_a_leaving_node_tells_the_old_holder() {
+fn backlog_is_finished_although_each_job_waits_for_another_key() {
+    let mut scene = Scene::with_worker_on(FIRST);
+    let log = scene.log.clone();
+    scene.cluster.on(FIRST, async move |program| {
+        let groups = program.node.groups();
+        let peer = groups.named("z");
+        let member = Member { groups, peer, log };
+        let keyed = Keyed::new("keys", &program.node, move |_| ready(Ok(member.clone())));
+        program.tree.start_child(keyed).await.unwrap();
+    });
+
+    let mut scene = scene.declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(0, 0);
+    scene.cluster.on(FIRST, async |program| {
+        let singleton = program.node.groups().named("z");
+        for key in 0..1_000 {
+            assert!(singleton.tell(Msg::JobForKey(key)).await.is_ok());
+        }
+    });
+    scene.stop_first(Stop::TreeFirst);
+
+    let log = scene.log.locked();
+    assert_eq!(log.jobs, 1_000);
+    assert_eq!(log.notices.len(), 4_000);
+}
+
+#[test]
+fn handler_that_outlasts_the_handover_can_wait_for_a_sender() {
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST, NEXT]);
+    scene.cluster.on(FIRST, async |program| {
+        let singleton = program.node.groups().named("z");
+        assert!(singleton.tell(Msg::SlowJob).await.is_ok());
+    });
+    scene.stop_first(Stop::TreeFirst);
+    scene.assert_handled(1, 1);
+}
+
+#[test]
+fn sender_without_pauses_gets_an_error_if_no_holder_follows() {
     let mut scene = Scene::with_worker_on(FIRST).declare(&[FIRST, NEXT]);
-    scene.send_late_jobs(20, 2);
-    scene.stop_first(Stop::NodeFirst);
-    scene.assert_handled(20, 40);
+    scene.send_late_jobs(1, 1);
+    scene.send_late_jobs(0, 0);
+    let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
+    scene.cluster.run_for(2 * SECOND + SECOND / 2);
+    scene.cluster.on(FIRST, async |program| {
+        let worker = program.node.groups().named("worker");
+        assert!(worker.tell(Msg::Stream).await.is_ok());
+    });
+
+    scene.cluster.stop(NEXT, Stop::TreeFirst);
+    scene.cluster.join(stopping);
+    let accepted = scene.log.locked().accepted;
+    assert!((BUFFER_CAPACITY..2 * BUFFER_CAPACITY).contains(&accepted));
+    scene.assert_handled(1, accepted);
 }
 
 #[test]
@@ -230,6 +319,38 @@ fn tell_of_a_cycle_outlasts_a_failed_start() {
     let mut scene = scene.declare(&[FIRST]);
     scene.cluster.run_for(10 * SECOND);
     scene.assert_handled(0, 2);
+}
+
+#[test]
+fn buffered_tells_wait_for_a_local_mailbox_that_refuses() {
+    let mut scene = Scene::with_worker_on(NEXT);
+    scene.mailbox = || Mailbox::bounded(4).overflow(Overflow::Refuse);
+    let mut scene = scene.declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(1, 200);
+    scene.cluster.spawn(NEXT, {
+        let singleton = scene.cluster.program(NEXT).node.groups().named("z");
+        async move {
+            // This is the first message of the next holder.
+            sleep(2 * SECOND + SECOND / 10).await;
+            assert!(singleton.tell(Msg::Delay).await.is_ok());
+        }
+    });
+    scene.stop_first(Stop::TreeFirst);
+    scene.assert_handled(1, 200);
+}
+
+#[test]
+fn buffered_tells_go_to_the_old_holder_if_its_successor_stops_too() {
+    let mut scene = Scene::with_worker_on(FIRST).declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(1, 5);
+    scene.send_late_jobs(0, 0);
+    let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
+    scene.cluster.run_for(2 * SECOND + SECOND / 2);
+    assert_eq!(scene.log.locked().accepted, 5);
+
+    scene.cluster.stop(NEXT, Stop::TreeFirst);
+    scene.cluster.join(stopping);
+    scene.assert_handled(1, 5);
 }
 
 #[test]

@@ -361,10 +361,10 @@ fn actor_of_a_key_continues_if_the_old_holder_waits_for_it() {
 }
 
 #[test]
-fn sender_outside_the_cycle_waits_for_the_next_holder() {
+fn sender_on_a_node_outside_the_cycle_waits_for_the_next_holder() {
     let mut pair = Pair::new(0);
     pair.register(1, "worker", "z", Reflector);
-    pair.register(1, "bystander", "z", Reflector);
+    pair.register(SPARE, "bystander", "z", Reflector);
     pair.declare_z(|program| program.node.groups().named("worker"), identity);
     pair.send_late_backlog(0, "z", Call::Ask);
 
@@ -438,12 +438,14 @@ impl Actor for Finisher {
     }
 
     async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
-        let _ = self.0.peer.ask(Msg::Ping).timeout(SECOND).await;
+        if self.0.peer.ask(Msg::Ping).await.is_ok() {
+            self.0.jobs.fetch_add(1, Ordering::Relaxed);
+        }
     }
 }
 
 #[test]
-fn tell_waits_for_the_next_holder_once_the_handover_is_over() {
+fn tell_reaches_the_next_holder_if_the_last_stopped_waits_for_it() {
     for drains in [false, true] {
         let mut pair = Pair::new(0);
         for machine in [0, SPARE] {
@@ -461,7 +463,7 @@ fn tell_waits_for_the_next_holder_once_the_handover_is_over() {
         pair.cluster
             .on(0, async |program| program.tree.shutdown().await);
         pair.cluster.run_for(5 * SECOND);
-        assert_eq!(pair.jobs.load(Ordering::Relaxed), 1, "drains: {drains}");
+        assert_eq!(pair.jobs.load(Ordering::Relaxed), 2, "drains: {drains}");
     }
 }
 

@@ -2,6 +2,9 @@
 //!
 //! Those tells cannot wait for the next holder in their caller's task, because that holder exists only
 //! after the caller has continued. Each of them waits in a separate task instead.
+//!
+//! A [search](crate::groups::cycles) opens the first buffer of a name. The other actors of that node
+//! then get buffers without a search, because a singleton may wait for thousands of them in turn.
 
 use std::{
     collections::BTreeMap,
@@ -20,9 +23,9 @@ use tokio::{
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::waits::Caller;
 
-use crate::groups::ClusterGroups;
+use crate::groups::{Address, ClusterGroups};
 
-/// The number of tells that one buffer holds.
+/// The number of tells that a buffer holds. The buffers that were opened without a search share it.
 const CAPACITY: usize = 10_000;
 
 /// How long a node that leaves waits for its buffers.
@@ -37,99 +40,145 @@ pub(super) type Delivery = Pin<Box<dyn Future<Output = Result<(), String>> + Sen
 #[derive(Default)]
 pub(crate) struct Buffers {
     /// Spares the calls the lock while the node has no buffer.
-    may_have_any: AtomicBool,
-    all: Mutex<BTreeMap<Route, Weak<Buffer>>>,
+    has_any: AtomicBool,
+    by_name: Mutex<BTreeMap<String, OfName>>,
 }
 
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Route {
-    caller: Caller,
-    name: String,
+struct OfName {
+    origin: Arc<Origin>,
+    shared_capacity: Arc<Semaphore>,
+    by_caller: BTreeMap<Caller, Weak<Buffer>>,
 }
 
-impl Route {
-    fn from_caller_to(name: &str) -> Option<Self> {
-        Some(Self {
-            caller: Caller::current()?,
-            name: name.to_owned(),
+/// The singleton that has waited for a caller.
+pub(super) struct Origin {
+    pub(super) address: Address,
+    /// Whether a tell that was buffered for it has missed the next holder.
+    is_closed: AtomicBool,
+    has_warned: AtomicBool,
+}
+
+impl Origin {
+    fn new(address: &Address) -> Arc<Self> {
+        Arc::new(Self {
+            address: address.clone(),
+            is_closed: AtomicBool::new(false),
+            has_warned: AtomicBool::new(false),
         })
+    }
+
+    /// Makes the callers wait again. One that never pauses would otherwise keep its buffer, and never
+    /// get an error for its tells.
+    pub(super) fn close(&self) {
+        self.is_closed.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.is_closed.load(Ordering::Relaxed)
     }
 }
 
 impl Buffers {
+    #[inline]
+    pub(super) fn has_any(&self) -> bool {
+        self.has_any.load(Ordering::Relaxed)
+    }
+
     /// Returns the buffer that has the calling actor's earlier tells to `name`.
     #[inline]
     pub(super) fn of_caller(&self, name: &str) -> Option<Arc<Buffer>> {
-        if !self.may_have_any.load(Ordering::Relaxed) {
+        if !self.has_any() {
             return None;
         }
-        let route = Route::from_caller_to(name)?;
-        self.with_open(|all| all.get(&route)?.upgrade())
+        let caller = Caller::current()?;
+        let by_name = self.by_name.locked();
+        by_name.get(name)?.by_caller.get(&caller)?.upgrade()
     }
 
-    /// Returns that buffer, or creates it. Returns `None` outside of an actor.
-    pub(super) fn open(&self, name: &str) -> Option<Arc<Buffer>> {
-        let route = Route::from_caller_to(name)?;
-        self.with_open(|all| {
-            let entry = all.entry(route).or_default();
-            let buffer = entry.upgrade().unwrap_or_else(|| Buffer::new(name));
-            *entry = Arc::downgrade(&buffer);
-            Some(buffer)
-        })
+    /// Returns a buffer for the calling actor, for which the singleton at `origin` waits.
+    pub(super) fn open(self: &Arc<Self>, name: &str, origin: &Address) -> Option<Arc<Buffer>> {
+        let caller = Caller::current()?;
+        let mut by_name = self.by_name.locked();
+        let of_name = by_name.entry(name.to_owned()).or_insert_with(|| OfName {
+            origin: Origin::new(origin),
+            shared_capacity: Arc::new(Semaphore::new(CAPACITY)),
+            by_caller: BTreeMap::new(),
+        });
+        if of_name.origin.address != *origin {
+            of_name.origin = Origin::new(origin);
+        }
+        self.has_any.store(true, Ordering::Relaxed);
+
+        let capacity = Arc::new(Semaphore::new(CAPACITY));
+        Some(self.add(of_name, name, caller, capacity))
+    }
+
+    /// Returns a buffer for the calling actor if another actor has one for `name`.
+    pub(super) fn join(self: &Arc<Self>, name: &str) -> Option<Arc<Buffer>> {
+        let caller = Caller::current()?;
+        let mut by_name = self.by_name.locked();
+        let of_name = by_name.get_mut(name)?;
+
+        // Without capacity, the caller waits as usual, and a search can give it its own.
+        let capacity = of_name.shared_capacity.clone();
+        let is_open = capacity.available_permits() > 0 && !of_name.origin.is_closed();
+        is_open.then(|| self.add(of_name, name, caller, capacity))
+    }
+
+    fn add(
+        self: &Arc<Self>,
+        of_name: &mut OfName,
+        name: &str,
+        caller: Caller,
+        capacity: Arc<Semaphore>,
+    ) -> Arc<Buffer> {
+        if let Some(buffer) = of_name.by_caller.get(&caller).and_then(Weak::upgrade) {
+            return buffer;
+        }
+
+        let buffer = Arc::new(Buffer {
+            buffers: self.clone(),
+            name: name.to_owned(),
+            caller,
+            origin: of_name.origin.clone(),
+            capacity,
+            newest: Mutex::default(),
+        });
+        of_name.by_caller.insert(caller, Arc::downgrade(&buffer));
+        buffer
     }
 
     /// Waits until all tells are sent, for at most [`LEAVE_TIMEOUT`]. The others fail when the links
     /// close, and are counted then.
     pub(in crate::groups) async fn finish(&self) {
         let sent = async {
-            while !self.with_open(|all| all.is_empty()) {
+            while self.has_any() {
                 sleep(CHECK_INTERVAL).await;
             }
         };
-        if timeout(LEAVE_TIMEOUT, sent).await.is_ok() {
-            return;
-        }
-
-        let buffers = self.with_open(|all| Vec::from_iter(all.values().filter_map(Weak::upgrade)));
-        for buffer in buffers {
+        if timeout(LEAVE_TIMEOUT, sent).await.is_err() {
+            let singletons = Vec::from_iter(self.by_name.locked().keys().cloned());
             tracing::warn!(
-                singleton = buffer.name,
-                tells = CAPACITY - buffer.capacity.available_permits(),
-                "this node leaves although the singleton has not taken its buffered tells within \
-                 {LEAVE_TIMEOUT:?}; they are lost"
+                ?singletons,
+                "this node leaves although its buffered tells have found no holder within \
+                 {LEAVE_TIMEOUT:?}; they are lost, and counted in `messages_unsent`"
             );
         }
-    }
-
-    /// Removes the buffers that have ended, and runs `act` on the others.
-    fn with_open<R>(&self, act: impl FnOnce(&mut BTreeMap<Route, Weak<Buffer>>) -> R) -> R {
-        let mut all = self.all.locked();
-        all.retain(|_, buffer| buffer.strong_count() > 0);
-        let result = act(&mut all);
-        self.may_have_any.store(!all.is_empty(), Ordering::Relaxed);
-        result
     }
 }
 
 /// The tells of one handler or task to one name.
 pub(super) struct Buffer {
+    buffers: Arc<Buffers>,
     name: String,
+    caller: Caller,
+    pub(super) origin: Arc<Origin>,
     capacity: Arc<Semaphore>,
     /// Closes when the newest tell has been sent.
     newest: Mutex<Option<watch::Receiver<()>>>,
-    has_warned: AtomicBool,
 }
 
 impl Buffer {
-    fn new(name: &str) -> Arc<Self> {
-        Arc::new(Self {
-            name: name.to_owned(),
-            capacity: Arc::new(Semaphore::new(CAPACITY)),
-            newest: Mutex::default(),
-            has_warned: AtomicBool::new(false),
-        })
-    }
-
     /// Waits for the capacity for one tell.
     pub(super) async fn reserve(&self) -> OwnedSemaphorePermit {
         let permit = self.capacity.clone().acquire_owned().await;
@@ -157,7 +206,8 @@ impl Buffer {
             until_closed(previous).await;
             if let Err(error) = delivery.await {
                 counters.note_unsent();
-                if !self.has_warned.swap(true, Ordering::Relaxed) {
+                self.origin.close();
+                if !self.origin.has_warned.swap(true, Ordering::Relaxed) {
                     tracing::warn!(
                         singleton = self.name,
                         error,
@@ -168,6 +218,27 @@ impl Buffer {
             }
             drop((permit, unsent));
         });
+    }
+}
+
+impl Drop for Buffer {
+    fn drop(&mut self) {
+        let mut by_name = self.buffers.by_name.locked();
+        let Some(OfName { by_caller, .. }) = by_name.get_mut(&self.name) else {
+            return;
+        };
+
+        // The caller may already have its next buffer.
+        let has_ended = |buffer: &Weak<Self>| buffer.strong_count() == 0;
+        if by_caller.get(&self.caller).is_some_and(has_ended) {
+            by_caller.remove(&self.caller);
+        }
+        if by_caller.is_empty() {
+            by_name.remove(&self.name);
+        }
+        self.buffers
+            .has_any
+            .store(!by_name.is_empty(), Ordering::Relaxed);
     }
 }
 

@@ -4,15 +4,12 @@ use std::{
     future::pending,
     pin::Pin,
     sync::{Arc, Weak},
-    time::Duration,
 };
 
 use serde::{Deserialize, Serialize};
-use tokio::{sync::mpsc, time::timeout};
-use treewarden_base::task;
 use treewarden_runtime::{MessageContext, Reply, plumbing::waits::Inspected};
 
-use super::{CallWait, Diversion, Party};
+use super::{CallWait, Party};
 use crate::{
     groups::{Address, ClusterGroups, Directory},
     membership::NodeId,
@@ -25,10 +22,6 @@ use crate::{
 /// The endpoint that serves a [`Request`], and the prefix of its name.
 pub(super) const TARGET: &str = "~cycles/inspect";
 const PREFIX: &str = "~cycles";
-
-/// How long an inspection waits for a diverted tell. It can take longer only if the mailbox of the
-/// origin is full, or its caller does not poll it.
-const DIVERSION_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// The tells that a search must find.
 #[derive(Clone, Serialize, Deserialize)]
@@ -85,14 +78,9 @@ impl Endpoint<Request> for Inspector {
         let Some(directory) = self.0.upgrade() else {
             return Offered::Gone(request);
         };
-        task::detach(async move {
-            let groups = ClusterGroups::new(directory);
-            let findings = match local_actor(&groups, &request.party) {
-                Some(actor) => inspect(&actor, &request.goal).await,
-                None => Findings::default(),
-            };
-            request.reply.send(findings);
-        });
+        let actor = local_actor(&ClusterGroups::new(directory), &request.party);
+        let findings = actor.map(|actor| inspect(&actor, &request.goal));
+        request.reply.send(findings.unwrap_or_default());
         Offered::Taken
     }
 
@@ -106,11 +94,9 @@ impl Endpoint<Request> for Inspector {
     }
 }
 
-/// Returns what an actor of this node waits for. A tell that this diverts has been sent by then, so a
-/// later flush covers it.
-pub(super) async fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
+/// Returns what an actor of this node waits for, and ends the waits that the goal names.
+pub(super) fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
     let mut findings = Findings::default();
-    let (unsent, mut diverted) = mpsc::channel(1);
     for found in actor.external_waits() {
         let Some(CallWait { party, is_tell }) = CallWait::of(&found.subject) else {
             continue;
@@ -118,10 +104,7 @@ pub(super) async fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
         match party {
             Party::Singleton(name) if is_tell && goal.singleton.as_ref() == Some(&name) => {
                 findings.has_diverted = true;
-                found.end(Box::new(Diversion {
-                    origin: Arc::new(goal.origin.clone()),
-                    _unsent: unsent.clone(),
-                }));
+                found.end(Box::new(goal.origin.clone()));
             }
             Party::Exposed(address) if is_tell && address == goal.origin => {
                 findings.needs_credit = true;
@@ -132,9 +115,6 @@ pub(super) async fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
             party => findings.awaited.push(party),
         }
     }
-
-    drop(unsent);
-    let _ = timeout(DIVERSION_TIMEOUT, diverted.recv()).await;
     findings
 }
 

@@ -17,7 +17,6 @@ mod singleton;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tokio::sync::mpsc;
 use treewarden_runtime::plumbing::waits::{Describe, Subject};
 
 pub(super) use self::flood::BacklogWatch;
@@ -64,12 +63,4 @@ impl Describe for CallWait {
     fn subject(&self) -> Subject {
         Arc::new(self.clone())
     }
-}
-
-/// The ending of a tell's wait for a singleton. The tell goes to a buffer or to the origin, and
-/// then drops this.
-#[derive(Clone)]
-pub(super) struct Diversion {
-    pub(super) origin: Arc<Address>,
-    _unsent: mpsc::Sender<()>,
 }

@@ -76,17 +76,16 @@ impl Search {
         sleep(pause.clamp(PAUSE_MIN, PAUSE_MAX)).await;
     }
 
-    /// Ends the cycles through the origin, and returns whether that has diverted a tell.
+    /// Ends the cycles through the origin.
     ///
     /// An actor reports its waits after it was inspected, so each round gets one actor further.
-    pub(super) async fn round(&mut self) -> bool {
+    pub(super) async fn round(&mut self) {
         self.indirect_waits.clear();
         let handled = self.origin.handled();
         let me = self.goal.origin.node.clone();
 
-        let findings = inspect(&self.origin, &self.goal).await;
+        let findings = inspect(&self.origin, &self.goal);
         self.act_on(&findings, &me);
-        let mut has_diverted = findings.has_diverted;
         let mut unvisited = findings.awaited;
 
         let mut visited = BTreeSet::from([Party::Exposed(self.goal.origin.clone())]);
@@ -96,16 +95,14 @@ impl Search {
             }
             for node in self.nodes_of(&party) {
                 let findings = if node == me {
-                    self.inspect_here(&party, handled).await
+                    self.inspect_here(&party, handled)
                 } else {
                     self.inspect_on(&node, &party).await
                 };
                 self.act_on(&findings, &node);
-                has_diverted |= findings.has_diverted;
                 unvisited.extend(findings.awaited);
             }
         }
-        has_diverted
     }
 
     fn act_on(&mut self, findings: &Findings, node: &NodeId) {
@@ -149,8 +146,8 @@ impl Search {
                 tracing::warn!(
                     path = %self.origin.path(), sender = %node,
                     "deadlock across nodes: this actor's mailbox has used up its overdraft, so the tells \
-                     of the cycle are returned to their senders (`RemoteTellError::Full`). Send less in \
-                     one handler, or give this actor an unbounded mailbox"
+                     of the cycle are returned to their senders (`RemoteTellError::Full`). Send less \
+                     from that node while this actor waits, or give this actor an unbounded mailbox"
                 );
                 self.goal.refuses_tells = true;
             }
@@ -175,14 +172,14 @@ impl Search {
     }
 
     /// Inspects a party of this node. The origin had taken `handled` messages at the start of the round.
-    async fn inspect_here(&mut self, party: &Party, handled: u64) -> Findings {
+    fn inspect_here(&mut self, party: &Party, handled: u64) -> Findings {
         let is_other = |actor: &Inspected| actor.identity() != self.origin.identity();
         let Some(actor) = local_actor(&self.groups, party).filter(is_other) else {
             return Findings::default();
         };
         let wait = self.origin.wait_indirectly_for(&actor, handled);
         self.indirect_waits.push(wait);
-        inspect(&actor, &self.goal).await
+        inspect(&actor, &self.goal)
     }
 
     /// Finds nothing on a node that does not respond. The next round tries it again.

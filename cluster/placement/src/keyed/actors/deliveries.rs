@@ -358,16 +358,20 @@ impl<M: RemoteMessage> Receiver<'_, M> {
         mut message: M,
         travelling: &Travelling,
     ) -> Result<(), TellError<M>> {
+        // A fast actor empties its mailbox in one turn. A pause for each mailbox load would make a
+        // long backlog outlast a move.
+        tokio::task::yield_now().await;
+
         let mut pause = OFFER_PAUSE_MIN;
         loop {
-            sleep(pause).await;
-            pause = OFFER_PAUSE_MAX.min(2 * pause);
-
             let context = travelling.get().map(MessageContext::once_more);
             match guest::try_pass_on(&self.actor, message, context, travelling.is_request) {
                 Err(TellError::Full(refused)) => message = refused,
                 told => return told,
             }
+
+            sleep(pause).await;
+            pause = OFFER_PAUSE_MAX.min(2 * pause);
         }
     }
 

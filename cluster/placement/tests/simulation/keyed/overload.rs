@@ -215,6 +215,24 @@ fn refusing_key_handles_its_accepted_tells_in_a_stop() {
 }
 
 #[test]
+fn refusing_key_works_off_its_accepted_tells_without_pauses() {
+    let mut game =
+        Game::alone(|keyed| keyed.mailbox(Mailbox::bounded(1).overflow(Overflow::Refuse)));
+    let accepted = game.on(0, async |rooms| {
+        let room = rooms.of("a");
+        room.ask(Msg::Locate).await.unwrap();
+        let mut accepted = 0;
+        while accepted < 100 && room.tell(Msg::Note(accepted)).await.is_ok() {
+            accepted += 1;
+        }
+        sleep(10 * MILLISECOND).await;
+        accepted
+    });
+    assert!(accepted > 50, "the burst must exceed the mailbox");
+    assert_eq!(game.notes("a"), Vec::from_iter(0..accepted));
+}
+
+#[test]
 fn flood_of_a_fair_mailbox_does_not_refuse_other_senders() {
     let mut game = Game::alone(|keyed| {
         let is_note = |message: &Msg| matches!(message, Msg::Note(_));

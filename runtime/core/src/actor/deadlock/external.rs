@@ -17,7 +17,7 @@ use std::{
 };
 
 use tokio::sync::oneshot;
-use treewarden_base::sync::MutexExt;
+use treewarden_base::{env::PerProcess, sync::MutexExt};
 
 use super::{Registration, Target};
 use crate::{
@@ -39,7 +39,7 @@ pub trait Describe: Sync {
 pub type Ending = Box<dyn Any + Send>;
 
 /// The external waits of the process. A link belongs to no system, so its waits cannot be kept in one.
-static WAITS: Mutex<BTreeMap<Key, Entry>> = Mutex::new(BTreeMap::new());
+static WAITS: PerProcess<Mutex<BTreeMap<Key, Entry>>> = PerProcess::new(Mutex::default);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
@@ -92,7 +92,7 @@ impl ExternalWait {
             subject: describe.subject(),
             end: Some(end),
         };
-        WAITS.locked().insert(key, entry);
+        WAITS.get().locked().insert(key, entry);
         self.0 = Some(Box::new(Reported { key, ended }));
     }
 
@@ -110,7 +110,7 @@ impl ExternalWait {
 impl Drop for Reported {
     fn drop(&mut self) {
         // The entry is dropped after the lock, because that wakes the waiter.
-        let _entry = WAITS.locked().remove(&self.key);
+        let _entry = WAITS.get().locked().remove(&self.key);
     }
 }
 
@@ -204,7 +204,8 @@ impl Inspected {
         let detector = self.0.core().system.deadlock_detector();
         let waiters = detector.probe_from(&*self.0);
 
-        let waits = WAITS.locked();
+        let waits = WAITS.get();
+        let waits = waits.locked();
         let mut found = Vec::new();
         for range in waiters {
             let key = |waiter, number| Key { waiter, number };
@@ -255,7 +256,8 @@ pub struct FoundWait {
 impl FoundWait {
     /// Passes `ending` to the waiter. Does nothing if the wait is over, or was ended before.
     pub fn end(&self, ending: Ending) {
-        let mut waits = WAITS.locked();
+        let all = WAITS.get();
+        let mut waits = all.locked();
         let end = waits.get_mut(&self.key).and_then(|entry| entry.end.take());
         drop(waits);
         if let Some(end) = end {

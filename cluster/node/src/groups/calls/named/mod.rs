@@ -6,9 +6,11 @@
 //! A call is sent only over an established link. Otherwise, a call that follows a crash would be
 //! queued for a link that never opens, and would fail although the next holder could handle it.
 
+mod buffered;
+
 use std::{
     future::{pending, poll_fn},
-    pin::{Pin, pin},
+    pin::pin,
     sync::{Arc, Mutex, Weak},
     task::{Context, Waker},
     time::Duration,
@@ -25,15 +27,14 @@ use treewarden_runtime::{
     AskError, MessageContext, TellError, plumbing::waits::ExternalWait, routing::AskTerms, wire,
 };
 
-use super::{
-    ask::Question,
-    buffer::{Buffer, Delivery},
-};
+use self::buffered::wait_for_earlier_tells;
+use super::{ask::Question, buffer::Buffer};
 use crate::{
     groups::{
         Address, ClusterGroups, ClusterRef, ClusterTellError, Found,
-        cycles::{CallWait, Diversion, Party},
+        cycles::{CallWait, Party},
         drain,
+        handle::Nameless,
         local::LocalAsks,
         watch::{Subject, Watch},
     },
@@ -122,8 +123,6 @@ struct Holder<M> {
     is_stopped: bool,
     /// Present if it is local.
     asks: Option<LocalAsks>,
-    /// Present for a singleton without its name that waits for the sender of a tell.
-    diversion: Option<Diversion>,
 }
 
 impl<M: RemoteMessage> Holder<M> {
@@ -143,7 +142,6 @@ impl<M> Clone for Holder<M> {
             address: self.address.clone(),
             is_stopped: self.is_stopped,
             asks: self.asks.clone(),
-            diversion: self.diversion.clone(),
         }
     }
 }
@@ -152,6 +150,13 @@ impl<M> Clone for Holder<M> {
 enum Call {
     Tell,
     Ask,
+}
+
+/// The successful end of a call's wait.
+enum Waited<M> {
+    Holder(Holder<M>),
+    /// A singleton without its name waits for the sender of this tell.
+    Diverted(Arc<Buffer>),
 }
 
 /// The reason why a call got no holder.
@@ -201,10 +206,6 @@ impl<M: RemoteMessage> Named<M> {
         (!holder.is_stopped && self.own_buffer().is_none()).then_some(holder.actor)
     }
 
-    fn own_buffer(&self) -> Option<Arc<Buffer>> {
-        self.groups.directory.buffers.of_caller(&self.name)
-    }
-
     fn cached(&self) -> Option<Holder<M>> {
         let generation = self.groups.generation();
         let lookup = self.lookup.locked();
@@ -246,7 +247,6 @@ impl<M: RemoteMessage> Named<M> {
             asks: is_local
                 .then(|| self.groups.local_asks(&address.target))
                 .flatten(),
-            diversion: None,
         })
     }
 
@@ -263,25 +263,27 @@ impl<M: RemoteMessage> Named<M> {
 
     pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
         let mut deadline = Instant::now() + self.wait_time;
-        if let Some(buffer) = self.own_buffer() {
-            return self.tell_later(buffer, message, deadline).await;
+        if self.groups.directory.buffers.has_any()
+            && let Some(buffer) = self.buffer_without_search()
+        {
+            if !buffer.origin.is_closed() {
+                return self.tell_later(buffer, message, deadline).await;
+            }
+            if let Err(reason) =
+                wait_for_earlier_tells(&self.name, Call::Tell, buffer, deadline).await
+            {
+                return Err(self.tell_error(reason, message));
+            }
         }
 
         loop {
             let holder = match self.wait_for_holder(deadline, Call::Tell).await {
-                Ok(holder) => holder,
+                Ok(Waited::Holder(holder)) => holder,
+                Ok(Waited::Diverted(buffer)) => {
+                    return self.tell_later(buffer, message, deadline).await;
+                }
                 Err(reason) => return Err(self.tell_error(reason, message)),
             };
-
-            // A node that leaves may close its links before the next holder starts, so only its
-            // tells go to the singleton that waits for them.
-            let directory = &self.groups.directory;
-            if holder.diversion.is_some()
-                && !(directory.is_leaving)()
-                && let Some(buffer) = directory.buffers.open(&self.name)
-            {
-                return self.tell_later(buffer, message, deadline).await;
-            }
 
             let told = if holder.is_stopped {
                 Err(ClusterTellError::Local(TellError::Stopped(message)))
@@ -315,42 +317,10 @@ impl<M: RemoteMessage> Named<M> {
         }
     }
 
-    /// Adds a tell to the caller's buffer. The box keeps the future of other tells small.
-    fn tell_later(
-        &self,
-        buffer: Arc<Buffer>,
-        message: M,
-        deadline: Instant,
-    ) -> Pin<Box<dyn Future<Output = Result<(), ClusterTellError<M>>> + Send + '_>> {
-        Box::pin(async move {
-            let reserved =
-                wait_for_buffer(&self.name, Call::Tell, deadline, buffer.reserve()).await;
-            let permit = match reserved {
-                Ok(permit) => permit,
-                Err(reason) => return Err(self.tell_error(reason, message)),
-            };
-            if self.groups.directory.links().is_none() {
-                return Err(self.tell_error(NoHolder::ShutDown, message));
-            }
-            buffer.push(&self.groups, permit, self.delivery(message));
-            Ok(())
-        })
-    }
-
-    /// Returns the sending of a buffered tell. It has no time limit, because its message cannot be
-    /// returned.
-    fn delivery(&self, message: M) -> Delivery {
-        let limits = WaitLimits::default().time(Duration::MAX);
-        let named = Self::new(
-            self.groups.clone(),
-            &self.name,
-            self.provider.clone(),
-            limits,
-        );
-        Box::pin(async move {
-            let told = Arc::new(named).tell(message).await;
-            told.map_err(|error| error.to_string())
-        })
+    /// Returns the singleton without its name, if that makes the call.
+    fn calling_singleton(&self) -> Option<Nameless<M>> {
+        let singleton = self.groups.local_singleton::<M>(&self.name);
+        singleton.filter(|singleton| singleton.actor.is_current())
     }
 
     /// Asks the holder of the name. If the holder has not handled the request because it has
@@ -382,13 +352,16 @@ impl<M: RemoteMessage> Named<M> {
         drop(links);
 
         if let Some(buffer) = self.own_buffer() {
-            let sent = wait_for_earlier_tells(&self.name, buffer, deadline).await;
+            let sent = wait_for_earlier_tells(&self.name, Call::Ask, buffer, deadline).await;
             sent.map_err(|reason| self.ask_error(reason))?;
         }
 
         loop {
-            let holder = self.wait_for_holder(deadline, Call::Ask).await;
-            let holder = holder.map_err(|reason| self.ask_error(reason))?;
+            let holder = match self.wait_for_holder(deadline, Call::Ask).await {
+                Ok(Waited::Holder(holder)) => holder,
+                Ok(Waited::Diverted(_)) => unreachable!("a search diverts only tells"),
+                Err(reason) => return Err(self.ask_error(reason)),
+            };
             if holder.is_stopped {
                 if self.is_replaced(&holder, deadline, || true).await {
                     continue;
@@ -453,22 +426,20 @@ impl<M: RemoteMessage> Named<M> {
         self: &Arc<Self>,
         deadline: Instant,
         call: Call,
-    ) -> Result<Holder<M>, NoHolder> {
+    ) -> Result<Waited<M>, NoHolder> {
         if let Some(holder) = self.cached().filter(needs_no_link) {
-            return Ok(holder);
+            return Ok(Waited::Holder(holder));
         }
 
         // The name gets no holder while this start or handler waits. A handover lasts while the
         // mailbox has messages, so a further one is still handled then.
-        let singleton = self.groups.local_singleton::<M>(&self.name);
-        if let Some(myself) = singleton.filter(|singleton| singleton.actor.is_current()) {
-            return Ok(Holder {
+        if let Some(myself) = self.calling_singleton() {
+            return Ok(Waited::Holder(Holder {
                 is_stopped: myself.has_withdrawn && myself.actor.queue_depth() == 0,
                 actor: ClusterRef::Local(myself.actor),
                 address: None,
                 asks: None,
-                diversion: None,
-            });
+            }));
         }
 
         // Without its node, a blocking caller has no runtime for the timer below.
@@ -482,29 +453,17 @@ impl<M: RemoteMessage> Named<M> {
         let search = async {
             tokio::select! {
                 biased;
-                found = self.await_search() => found,
-                singleton = self.until_diverted(call) => singleton,
+                found = self.await_search() => found.map(Waited::Holder),
+                origin = until_diverted(&self.name, &self.provider, call) => {
+                    let buffer = self.groups.directory.buffers.open(&self.name, &origin);
+                    Ok(Waited::Diverted(buffer.expect("only an actor reports its wait")))
+                }
             }
         };
 
         // The box keeps the future of a call that need not wait small.
         let found = Box::pin(timeout_at(deadline, search)).await;
         found.unwrap_or(Err(NoHolder::TimedOut))
-    }
-
-    /// Reports the wait to the search for [cycles](crate::groups::cycles). Returns the singleton of
-    /// this name if it waits for the sender of a tell in its start or its handover.
-    async fn until_diverted(&self, call: Call) -> Result<Holder<M>, NoHolder> {
-        let diversion = until_diverted(&self.name, &self.provider, call).await;
-        Ok(Holder {
-            actor: self
-                .reference_at(&diversion.origin)
-                .ok_or(NoHolder::ShutDown)?,
-            address: None,
-            is_stopped: false,
-            asks: None,
-            diversion: Some(diversion),
-        })
     }
 
     /// Requests a link to the holder for later calls. If no call may wait, no search does that.
@@ -613,7 +572,7 @@ impl<M: RemoteMessage> Named<M> {
             return false;
         }
 
-        // A singleton without its name has stopped waiting for the caller.
+        // Only a singleton that calls itself has no address.
         let Some(address) = &holder.address else {
             return true;
         };
@@ -695,8 +654,9 @@ impl<M: RemoteMessage> Named<M> {
     }
 }
 
-/// Reports a call's wait for the holder of `name`, and returns if a search ends it.
-async fn until_diverted(name: &str, provider: &str, call: Call) -> Diversion {
+/// Reports a call's wait for the holder of `name` to the search for [cycles](crate::groups::cycles),
+/// and returns the singleton that waits for the caller if the search ends it.
+async fn until_diverted(name: &str, provider: &str, call: Call) -> Address {
     // The buckets of a keyed set are no singletons.
     let mut wait = ExternalWait::default();
     if name == provider {
@@ -708,29 +668,6 @@ async fn until_diverted(name: &str, provider: &str, call: Call) -> Diversion {
 
     let ending = poll_fn(|cx| wait.poll_ended(cx)).await;
     *ending.downcast().expect("only an inspection ends a wait")
-}
-
-/// Lets a call wait for its caller's buffer. A tell fails if the singleton waits for that caller.
-async fn wait_for_buffer<T>(
-    name: &str,
-    call: Call,
-    deadline: Instant,
-    wait: impl Future<Output = T>,
-) -> Result<T, NoHolder> {
-    tokio::select! {
-        biased;
-        result = timeout_at(deadline, wait) => result.map_err(|_| NoHolder::TimedOut),
-        _ = until_diverted(name, name, call) => Err(NoHolder::TooManyCalls),
-    }
-}
-
-/// Keeps an ask from overtaking the buffered tells of its caller.
-fn wait_for_earlier_tells(
-    name: &str,
-    buffer: Arc<Buffer>,
-    deadline: Instant,
-) -> Pin<Box<dyn Future<Output = Result<(), NoHolder>> + Send + '_>> {
-    Box::pin(async move { wait_for_buffer(name, Call::Ask, deadline, buffer.until_sent()).await })
 }
 
 /// Returns whether a call can proceed without waiting for a new link.
