@@ -258,7 +258,12 @@ fn handler_that_outlasts_the_handover_can_wait_for_a_sender() {
         let singleton = program.node.groups().named("z");
         assert!(singleton.tell(Msg::SlowJob).await.is_ok());
     });
-    scene.stop_first(Stop::TreeFirst);
+    let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
+    scene.cluster.run_for(8 * SECOND + SECOND / 4);
+    assert_eq!(scene.log.locked().jobs, 1);
+
+    scene.cluster.join(stopping);
+    scene.cluster.run_for(5 * SECOND);
     scene.assert_handled(1, 1);
 }
 

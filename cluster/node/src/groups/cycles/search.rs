@@ -32,6 +32,9 @@ const PAUSE_DIVISOR: u32 = 8;
 const PAUSE_MIN: Duration = Duration::from_millis(1);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
+/// The upper limit for a singleton, whose handover must find each cycle within a few seconds.
+const SINGLETON_PAUSE_MAX: Duration = Duration::from_millis(50);
+
 /// How long a round waits for one node.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -73,7 +76,11 @@ impl Search {
     /// Waits until the next round is due.
     pub(super) async fn pause(&self) {
         let pause = self.last_cycle_at.elapsed() / PAUSE_DIVISOR;
-        sleep(pause.clamp(PAUSE_MIN, PAUSE_MAX)).await;
+        let limit = match self.goal.singleton {
+            Some(_) => SINGLETON_PAUSE_MAX,
+            None => PAUSE_MAX,
+        };
+        sleep(pause.clamp(PAUSE_MIN, limit)).await;
     }
 
     /// Ends the cycles through the origin.
