@@ -26,7 +26,8 @@ Usage: overload app [--nodes 1|3] [--work wait|compute] [--millis N] [--seconds 
   --nodes N     one process or three; default both
   --work KIND   wait: one key whose handler waits. compute: many keys whose handlers use all
                 processors. Default both
-  --millis N    the duration of a handler (default 50)
+  --millis N    the duration of a handler (default 50). Three nodes share the processors, so
+                their handlers compute for a third of it
   --seconds S   the duration of each overload (default 10)
   --port N      the first of 30 free ports on loopback (default 21400)
 
@@ -88,10 +89,18 @@ async fn run(plan: &Plan) -> Result<(), Failure> {
                 Work::Wait => &[(false, 2.0), (false, 10.0), (true, 2.0), (true, 10.0)],
                 Work::Compute => &[(false, 2.0), (true, 10.0)],
             };
+
+            // Each node sizes itself for all processors, although the nodes share them. Less work
+            // makes a handler last as long as on a machine with one node.
+            let millis = match work {
+                Work::Wait => plan.millis,
+                Work::Compute => plan.millis.div_ceil(nodes.into()),
+            };
+
             for &(has_keys, factor) in loads {
                 let load = Load {
                     work,
-                    millis: plan.millis,
+                    millis,
                     has_keys,
                     factor,
                     duration: Duration::from_secs(plan.seconds),
