@@ -11,7 +11,7 @@ use std::sync::{
 
 use treewarden_cluster::{
     Node,
-    membership::{Candidacy, MemberInfo, State},
+    membership::{Candidacy, MemberInfo, NodeId, State},
     singleton::SingletonElection,
 };
 use treewarden_supervisor::TaskContext;
@@ -41,8 +41,10 @@ impl Succession {
         // The node owns this function.
         let weak = Arc::downgrade(node);
         let for_hint = is_stopping.clone();
-        let is_deserted = move || {
-            let is_successor = |member| is_candidate(member, singleton, role.as_ref());
+        let is_deserted = move |retiring: Option<&NodeId>| {
+            let is_successor = |member: MemberInfo| {
+                Some(&member.id) != retiring && is_candidate(member, singleton, role.as_ref())
+            };
             weak.upgrade().is_some_and(|node| {
                 let steps_down = for_hint.load(Ordering::Relaxed)
                     || is_stopped.load(Ordering::Relaxed)

@@ -19,6 +19,7 @@ use treewarden_runtime::{
 
 use super::{
     calls::{buffer::Buffers, hints::Hints},
+    cycles::Diversion,
     drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks, Targets},
@@ -468,6 +469,25 @@ impl ClusterGroups {
     /// Returns the target of the local singleton with this name, unless it is gone.
     pub(super) fn singleton_target(&self, name: &str) -> Option<String> {
         Some(self.directory.locked().singletons.get(name)?.target.clone())
+    }
+
+    /// Describes `actor` for a search, if it is a local singleton.
+    pub(super) fn diversion_to(&self, actor: &Inspected) -> Option<Diversion> {
+        let links = self.directory.links()?;
+        let describe = |(name, singleton): (&String, &LocalSingleton)| Diversion {
+            name: name.clone(),
+            address: Address {
+                node: links.id(),
+                target: singleton.target.clone(),
+            },
+            has_withdrawn: singleton.has_withdrawn,
+        };
+        let singletons = Vec::from_iter(self.directory.locked().singletons.iter().map(describe));
+
+        singletons.into_iter().find(|singleton| {
+            let exposed = links.inspected(&singleton.address.target);
+            exposed.is_some_and(|exposed| exposed.identity() == actor.identity())
+        })
     }
 
     /// Returns whether a local singleton exists, and does not hold its name.

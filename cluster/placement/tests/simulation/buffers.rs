@@ -18,6 +18,9 @@ use super::cluster::{Cluster, Kind, SECOND, Stop};
 
 const BUFFER_CAPACITY: usize = 10_000;
 
+/// More tells than a buffer, a link and a mailbox hold together.
+const BURST: usize = BUFFER_CAPACITY + 5_200;
+
 /// The machines of the first holder and of its successor.
 const FIRST: usize = 0;
 const NEXT: usize = 2;
@@ -34,6 +37,10 @@ enum Msg {
     JobForKey(usize),
     /// Makes the worker tell the singleton this many notices before it replies.
     Work(usize, Reply<()>),
+    /// Makes the singleton ask the worker for a [`Burst`](Self::Burst).
+    JobWithBurst,
+    /// Makes the worker send one notice before it replies, and more than a buffer holds after that.
+    Burst(Reply<()>),
     /// Makes the worker send notices until one is returned.
     Stream,
     /// Makes the worker ask the singleton for the number of notices.
@@ -48,11 +55,22 @@ impl RemoteMessage for Msg {
 }
 
 #[derive(Default)]
+enum Reaction {
+    #[default]
+    None,
+    AsksWorker,
+    Sleeps(Duration),
+}
+
+#[derive(Default)]
 struct Log {
     failing_starts: usize,
+    /// What the singleton does for its next notice.
+    next_notice: Reaction,
     jobs: usize,
     accepted: usize,
     returned_as_full: usize,
+    returned_otherwise: usize,
     notices: Vec<usize>,
     counted: Option<usize>,
 }
@@ -63,6 +81,21 @@ struct Member {
     groups: ClusterGroups,
     peer: ActorHandle<Msg>,
     log: Arc<Mutex<Log>>,
+}
+
+impl Member {
+    async fn send_notices(&self, count: usize) {
+        for _ in 0..count {
+            let number = self.log.locked().accepted;
+            let told = self.peer.tell(Msg::Notice(number)).await;
+            let mut log = self.log.locked();
+            match told {
+                Ok(()) => log.accepted += 1,
+                Err(error) if error.is_full() => log.returned_as_full += 1,
+                Err(_) => log.returned_otherwise += 1,
+            }
+        }
+    }
 }
 
 impl Actor for Member {
@@ -97,16 +130,17 @@ impl Actor for Member {
                 self.log.locked().jobs += 1;
             }
             Msg::Work(count, done) => {
-                for _ in 0..count {
-                    let number = self.log.locked().accepted;
-                    let told = self.peer.tell(Msg::Notice(number)).await;
-                    let mut log = self.log.locked();
-                    match told {
-                        Ok(()) => log.accepted += 1,
-                        Err(error) => log.returned_as_full += usize::from(error.is_full()),
-                    }
-                }
+                self.send_notices(count).await;
                 done.send(());
+            }
+            Msg::JobWithBurst => {
+                self.peer.ask(Msg::Burst).await?;
+                self.log.locked().jobs += 1;
+            }
+            Msg::Burst(done) => {
+                self.send_notices(1).await;
+                done.send(());
+                self.send_notices(BURST - 1).await;
             }
             Msg::Stream => {
                 for _ in 0..3 * BUFFER_CAPACITY {
@@ -122,7 +156,15 @@ impl Actor for Member {
                 self.log.locked().counted = Some(counted);
             }
             Msg::Count(reply) => reply.send(self.log.locked().notices.len()),
-            Msg::Notice(number) => self.log.locked().notices.push(number),
+            Msg::Notice(number) => {
+                let reaction = std::mem::take(&mut self.log.locked().next_notice);
+                match reaction {
+                    Reaction::None => {}
+                    Reaction::AsksWorker => self.peer.ask(|done| Msg::Work(0, done)).await?,
+                    Reaction::Sleeps(time) => sleep(time).await,
+                }
+                self.log.locked().notices.push(number);
+            }
         }
         Ok(())
     }
@@ -188,6 +230,18 @@ impl Scene {
                 assert!(singleton.tell(Msg::Job(notices)).await.is_ok());
             }
         });
+    }
+
+    /// Moves the singleton while the worker sends a burst, and runs until that should have ended.
+    fn hand_over_with_burst(&mut self, next_notice: Reaction) {
+        self.log.locked().next_notice = next_notice;
+        self.send_late_jobs(0, 0);
+        self.cluster.on(FIRST, async |program| {
+            let singleton = program.node.groups().named("z");
+            assert!(singleton.tell(Msg::JobWithBurst).await.is_ok());
+        });
+        self.stop_first(Stop::TreeFirst);
+        self.cluster.run_for(50 * SECOND);
     }
 
     fn stop_first(&mut self, order: Stop) {
@@ -318,6 +372,44 @@ fn tell_of_a_cycle_is_returned_once_the_buffer_is_full() {
 }
 
 #[test]
+fn full_buffer_does_not_deadlock_with_the_next_holder() {
+    let waiting = || Mailbox::bounded(1024);
+    let refusing = || Mailbox::bounded(1024).overflow(Overflow::Refuse);
+    let cases: [(usize, fn() -> Mailbox); 3] = [(NEXT, waiting), (1, waiting), (NEXT, refusing)];
+
+    for (worker, mailbox) in cases {
+        let mut scene = Scene::with_worker_on(worker);
+        scene.mailbox = mailbox;
+        let mut scene = scene.declare(&[FIRST, NEXT]);
+        scene.hand_over_with_burst(Reaction::AsksWorker);
+
+        let returned = scene.log.locked().returned_as_full;
+        assert!((1..BURST - BUFFER_CAPACITY).contains(&returned));
+        scene.assert_handled(1, BURST - returned);
+    }
+}
+
+#[test]
+fn tell_waits_for_a_full_buffer_as_long_as_the_holder_is_busy() {
+    for worker in [1, NEXT] {
+        let mut scene = Scene::with_worker_on(worker).declare(&[FIRST, NEXT]);
+        scene.hand_over_with_burst(Reaction::Sleeps(40 * SECOND));
+        scene.assert_handled(1, BURST);
+    }
+}
+
+#[test]
+fn tell_waits_for_a_full_buffer_without_a_holder_only_for_its_limit() {
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST]);
+    scene.hand_over_with_burst(Reaction::None);
+
+    // A minute has passed, and each further tell waits for 30 seconds.
+    let log = scene.log.locked();
+    assert_eq!(log.accepted, BUFFER_CAPACITY);
+    assert_eq!(log.returned_otherwise, 2);
+}
+
+#[test]
 fn tell_of_a_cycle_outlasts_a_failed_start() {
     let scene = Scene::with_worker_on(1);
     scene.log.locked().failing_starts = 2;
@@ -346,16 +438,24 @@ fn buffered_tells_wait_for_a_local_mailbox_that_refuses() {
 
 #[test]
 fn buffered_tells_go_to_the_old_holder_if_its_successor_stops_too() {
-    let mut scene = Scene::with_worker_on(FIRST).declare(&[FIRST, NEXT]);
-    scene.send_late_jobs(1, 5);
-    scene.send_late_jobs(0, 0);
-    let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
-    scene.cluster.run_for(2 * SECOND + SECOND / 2);
-    assert_eq!(scene.log.locked().accepted, 5);
+    for worker in [FIRST, NEXT] {
+        let mut scene = Scene::with_worker_on(worker).declare(&[FIRST, NEXT]);
+        scene.send_late_jobs(1, 5);
+        scene.send_late_jobs(1, 3);
+        let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
+        scene.cluster.run_for(2 * SECOND + SECOND / 2);
+        assert_eq!(scene.log.locked().accepted, 5);
 
-    scene.cluster.stop(NEXT, Stop::TreeFirst);
-    scene.cluster.join(stopping);
-    scene.assert_handled(1, 5);
+        // Only the candidate stops, so the worker is still there for the second job.
+        let candidate_stops = scene.cluster.spawn(NEXT, {
+            let tree = scene.cluster.program(NEXT).tree.clone();
+            async move { tree.terminate_child("z").await.unwrap() }
+        });
+        scene.cluster.join(candidate_stops);
+        scene.cluster.join(stopping);
+        scene.assert_handled(2, 5);
+        assert_eq!(scene.log.locked().returned_otherwise, 3);
+    }
 }
 
 #[test]

@@ -7,7 +7,6 @@
 //! then get buffers without a search, because a singleton may wait for thousands of them in turn.
 
 use std::{
-    collections::BTreeMap,
     pin::Pin,
     sync::{
         Arc, Mutex, Weak,
@@ -17,13 +16,13 @@ use std::{
 };
 
 use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore, watch},
+    sync::{Notify, OwnedSemaphorePermit, Semaphore, watch},
     time::{sleep, timeout},
 };
-use treewarden_base::sync::MutexExt;
+use treewarden_base::{env::HashMap, sync::MutexExt};
 use treewarden_runtime::plumbing::waits::Caller;
 
-use crate::groups::{Address, ClusterGroups};
+use crate::groups::{ClusterGroups, cycles::Diversion};
 
 /// The number of tells that a buffer holds. The buffers that were opened without a search share it.
 const CAPACITY: usize = 10_000;
@@ -41,27 +40,30 @@ pub(super) type Delivery = Pin<Box<dyn Future<Output = Result<(), String>> + Sen
 pub(crate) struct Buffers {
     /// Spares the calls the lock while the node has no buffer.
     has_any: AtomicBool,
-    by_name: Mutex<BTreeMap<String, OfName>>,
+    by_name: Mutex<HashMap<String, OfName>>,
 }
 
 struct OfName {
     origin: Arc<Origin>,
     shared_capacity: Arc<Semaphore>,
-    by_caller: BTreeMap<Caller, Weak<Buffer>>,
+    by_caller: HashMap<Caller, Weak<Buffer>>,
 }
 
 /// The singleton that has waited for a caller.
 pub(super) struct Origin {
-    pub(super) address: Address,
+    pub(super) singleton: Diversion,
+    /// Is notified whenever the full mailbox of a local holder refuses a buffered tell.
+    pub(super) refusals: Notify,
     /// Whether a tell that was buffered for it has missed the next holder.
     is_closed: AtomicBool,
     has_warned: AtomicBool,
 }
 
 impl Origin {
-    fn new(address: &Address) -> Arc<Self> {
+    fn new(singleton: &Diversion) -> Arc<Self> {
         Arc::new(Self {
-            address: address.clone(),
+            singleton: singleton.clone(),
+            refusals: Notify::new(),
             is_closed: AtomicBool::new(false),
             has_warned: AtomicBool::new(false),
         })
@@ -95,16 +97,17 @@ impl Buffers {
         by_name.get(name)?.by_caller.get(&caller)?.upgrade()
     }
 
-    /// Returns a buffer for the calling actor, for which the singleton at `origin` waits.
-    pub(super) fn open(self: &Arc<Self>, name: &str, origin: &Address) -> Option<Arc<Buffer>> {
+    /// Returns a buffer for the calling actor, for which the singleton `origin` waits.
+    pub(super) fn open(self: &Arc<Self>, origin: &Diversion) -> Option<Arc<Buffer>> {
+        let name = &*origin.name;
         let caller = Caller::current()?;
         let mut by_name = self.by_name.locked();
         let of_name = by_name.entry(name.to_owned()).or_insert_with(|| OfName {
             origin: Origin::new(origin),
             shared_capacity: Arc::new(Semaphore::new(CAPACITY)),
-            by_caller: BTreeMap::new(),
+            by_caller: HashMap::default(),
         });
-        if of_name.origin.address != *origin {
+        if of_name.origin.singleton != *origin {
             of_name.origin = Origin::new(origin);
         }
         self.has_any.store(true, Ordering::Relaxed);

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, Weak};
 use treewarden_base::{env::HashMap, sync::MutexExt};
 use treewarden_runtime::plumbing::{guest, waits::Inspected};
 
-use crate::groups::ClusterGroups;
+use crate::{groups::ClusterGroups, membership::NodeId};
 
-type IsDeserted = Arc<dyn Fn() -> bool + Send + Sync>;
+type IsDeserted = Arc<dyn Fn(Option<&NodeId>) -> bool + Send + Sync>;
 type IsOwnKey = Arc<dyn Fn(&str) -> bool + Send + Sync>;
 type ActorOfKey = Arc<dyn Fn(&str) -> Option<Inspected> + Send + Sync>;
 
@@ -36,7 +36,8 @@ impl ClusterGroups {
         })
     }
 
-    /// Makes calls that wait for a holder of `name` fail while `is_deserted` returns `true`.
+    /// Makes calls that wait for a holder of `name` fail while `is_deserted` returns `true`. Its
+    /// argument is a member that does not count as a candidate.
     #[doc(hidden)]
     pub fn hint_desertion(&self, name: &str, is_deserted: IsDeserted) {
         let hints = &self.directory.hints.is_deserted;
@@ -66,10 +67,11 @@ impl ClusterGroups {
         actor_of_key(key)
     }
 
-    /// Returns whether `name` gets no further holder, or `None` if this node has no hint.
-    pub(super) fn is_deserted(&self, name: &str) -> Option<bool> {
+    /// Returns whether `name` gets no further holder, or `None` if this node has no hint. The
+    /// member `retiring` is known to give up the name.
+    pub(super) fn is_deserted(&self, name: &str, retiring: Option<&NodeId>) -> Option<bool> {
         let hint = self.directory.hints.is_deserted.locked().get(name).cloned();
-        hint.map(|is_deserted| is_deserted())
+        hint.map(|is_deserted| is_deserted(retiring))
     }
 
     pub(super) fn is_own_key(&self, name: &str, key: &str) -> bool {

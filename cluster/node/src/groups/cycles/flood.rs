@@ -1,12 +1,12 @@
 //! Starts a search from each actor that holds up its senders, and takes no message.
 
 use std::{
-    collections::BTreeMap,
     sync::{Arc, Weak},
     time::Duration,
 };
 
 use tokio::time::Instant;
+use treewarden_base::env::HashMap;
 use treewarden_runtime::plumbing::waits::{Inspected, with_waiting_senders};
 
 use super::search::Search;
@@ -19,13 +19,16 @@ use crate::{
 /// apart.
 const CHECK_INTERVAL: Duration = Duration::from_millis(1500);
 
+/// The longest pause between two rounds of a search.
+const PAUSE_MAX: Duration = Duration::from_secs(1);
+
 pub(in crate::groups) struct BacklogWatch {
     checked_at: Instant,
     /// The actors that held up their senders at the last check.
-    backlogged: BTreeMap<Mailbox, Backlogged>,
+    backlogged: HashMap<Mailbox, Backlogged>,
 }
 
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(PartialEq, Eq, Hash)]
 struct Mailbox {
     /// The [identity](Inspected::identity) of the actor.
     actor: usize,
@@ -43,7 +46,7 @@ impl BacklogWatch {
     pub(in crate::groups) fn new() -> Self {
         Self {
             checked_at: Instant::now(),
-            backlogged: BTreeMap::new(),
+            backlogged: HashMap::default(),
         }
     }
 
@@ -101,7 +104,13 @@ fn start_search(
     let search = Arc::downgrade(&running);
 
     let handled = actor.handled();
-    let mut rounds = Search::new(groups.clone(), actor.clone(), address.clone(), None, since);
+    let mut rounds = Search::new(
+        groups.clone(),
+        actor.clone(),
+        address.clone(),
+        since,
+        PAUSE_MAX,
+    );
     let directory = groups.directory.clone();
     let is_stuck = move || {
         let has_senders = |links: Arc<LinksShared>| match &*address.target {

@@ -9,7 +9,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use treewarden_runtime::{MessageContext, Reply, plumbing::waits::Inspected};
 
-use super::{CallWait, Party};
+use super::{CallWait, Diversion, Party};
 use crate::{
     groups::{Address, ClusterGroups, Directory},
     membership::NodeId,
@@ -28,8 +28,9 @@ const PREFIX: &str = "~cycles";
 pub(super) struct Goal {
     /// Its target is empty if the origin holds up only local senders.
     pub(super) origin: Address,
-    /// The name that the origin is about to get or has withdrawn. Tells that wait for it are diverted.
-    pub(super) singleton: Option<String>,
+    /// Present if the origin is a singleton. A tell that waits for its name is diverted to a buffer,
+    /// and one that already waits for a buffer is returned.
+    pub(super) singleton: Option<Diversion>,
     /// Whether the tells that wait for credit from the origin are returned to their senders.
     pub(super) refuses_tells: bool,
 }
@@ -101,18 +102,18 @@ pub(super) fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
         let Some(CallWait { party, is_tell }) = CallWait::of(&found.subject) else {
             continue;
         };
-        match party {
-            Party::Singleton(name) if is_tell && goal.singleton.as_ref() == Some(&name) => {
+        match (party, &goal.singleton) {
+            (Party::Singleton(name), Some(origin)) if is_tell && name == origin.name => {
                 findings.has_diverted = true;
-                found.end(Box::new(goal.origin.clone()));
+                found.end(Box::new(origin.clone()));
             }
-            Party::Exposed(address) if is_tell && address == goal.origin => {
+            (Party::Exposed(address), _) if is_tell && address == goal.origin => {
                 findings.needs_credit = true;
                 if goal.refuses_tells {
                     found.end(Box::new(()));
                 }
             }
-            party => findings.awaited.push(party),
+            (party, _) => findings.awaited.push(party),
         }
     }
     findings

@@ -22,18 +22,33 @@ use treewarden_runtime::plumbing::waits::{Describe, Subject};
 pub(super) use self::flood::BacklogWatch;
 pub(crate) use self::inspection::serve;
 use super::Address;
-use crate::remote::LinkWait;
+use crate::{membership::NodeId, remote::LinkWait};
 
 /// An actor that a handler or a task waits for.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Party {
     Exposed(Address),
     Key {
         set: String,
         key: String,
     },
-    /// The singleton with this name, while it starts or hands over on any node.
+    /// The singleton with this name, on any node. A call waits for its name or for a buffer.
     Singleton(String),
+}
+
+/// A singleton that waits for the sender of a tell to its name.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Diversion {
+    pub(super) name: String,
+    pub(super) address: Address,
+    pub(super) has_withdrawn: bool,
+}
+
+impl Diversion {
+    /// Returns the singleton's node if that hands over. It stays a candidate until it has done so.
+    pub(super) fn retiring_node(&self) -> Option<&NodeId> {
+        self.has_withdrawn.then_some(&self.address.node)
+    }
 }
 
 /// The subject of a call's wait.

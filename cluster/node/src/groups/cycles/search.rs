@@ -1,12 +1,9 @@
 //! [`Search`]: follows the waits of an origin from node to node, in repeated rounds.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use tokio::time::{Instant, sleep};
+use treewarden_base::env::{HashMap, HashSet};
 use treewarden_runtime::{
     MessageContext,
     plumbing::waits::{IndirectWait, Inspected},
@@ -30,10 +27,6 @@ use crate::{
 /// A cycle usually closes again with the next message, whereas most searches never find one.
 const PAUSE_DIVISOR: u32 = 8;
 const PAUSE_MIN: Duration = Duration::from_millis(1);
-const PAUSE_MAX: Duration = Duration::from_secs(1);
-
-/// The upper limit for a singleton, whose handover must find each cycle within a few seconds.
-const SINGLETON_PAUSE_MAX: Duration = Duration::from_millis(50);
 
 /// How long a round waits for one node.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
@@ -43,8 +36,9 @@ pub(super) struct Search {
     origin: Inspected,
     goal: Goal,
     last_cycle_at: Instant,
+    pause_max: Duration,
     /// The overdraft of each node that has had a sender in a cycle. They end with the search.
-    overdrafts: BTreeMap<NodeId, Arc<Overdraft>>,
+    overdrafts: HashMap<NodeId, Arc<Overdraft>>,
     /// The origin's waits for the local actors that the last round has reached. With these, the
     /// system's detector ends the cycles that have a local wait for capacity.
     indirect_waits: Vec<IndirectWait>,
@@ -56,19 +50,20 @@ impl Search {
         groups: ClusterGroups,
         origin: Inspected,
         address: Address,
-        singleton: Option<String>,
         since: Instant,
+        pause_max: Duration,
     ) -> Self {
         Self {
             groups,
             origin,
             goal: Goal {
                 origin: address,
-                singleton,
+                singleton: None,
                 refuses_tells: false,
             },
             last_cycle_at: since,
-            overdrafts: BTreeMap::new(),
+            pause_max,
+            overdrafts: HashMap::default(),
             indirect_waits: Vec::new(),
         }
     }
@@ -76,11 +71,7 @@ impl Search {
     /// Waits until the next round is due.
     pub(super) async fn pause(&self) {
         let pause = self.last_cycle_at.elapsed() / PAUSE_DIVISOR;
-        let limit = match self.goal.singleton {
-            Some(_) => SINGLETON_PAUSE_MAX,
-            None => PAUSE_MAX,
-        };
-        sleep(pause.clamp(PAUSE_MIN, limit)).await;
+        sleep(pause.clamp(PAUSE_MIN, self.pause_max)).await;
     }
 
     /// Ends the cycles through the origin.
@@ -90,12 +81,14 @@ impl Search {
         self.indirect_waits.clear();
         let handled = self.origin.handled();
         let me = self.goal.origin.node.clone();
+        self.goal.singleton = self.groups.diversion_to(&self.origin);
 
         let findings = inspect(&self.origin, &self.goal);
         self.act_on(&findings, &me);
         let mut unvisited = findings.awaited;
 
-        let mut visited = BTreeSet::from([Party::Exposed(self.goal.origin.clone())]);
+        let mut visited = HashSet::default();
+        visited.insert(Party::Exposed(self.goal.origin.clone()));
         while let Some(party) = unvisited.pop() {
             if !visited.insert(party.clone()) {
                 continue;

@@ -4,11 +4,16 @@
 //! stopped. If the singleton waits for the sender, the tell is *diverted* to a
 //! [buffer](crate::groups::calls::buffer).
 
+use std::time::Duration;
+
 use tokio::time::Instant;
 use treewarden_runtime::plumbing::waits::Inspected;
 
 use super::search::Search;
 use crate::groups::{Address, ClusterGroups};
+
+/// A handover must find each cycle within a few seconds.
+const PAUSE_MAX: Duration = Duration::from_millis(50);
 
 impl ClusterGroups {
     /// Diverts the tells that a local singleton waits for, until it has its name or is gone.
@@ -21,13 +26,7 @@ impl ClusterGroups {
         let groups = self.clone();
         let name = name.to_owned();
         let target = origin.target.clone();
-        let mut search = Search::new(
-            self.clone(),
-            actor,
-            origin,
-            Some(name.clone()),
-            Instant::now(),
-        );
+        let mut search = Search::new(self.clone(), actor, origin, Instant::now(), PAUSE_MAX);
 
         self.detach(async move {
             search.pause().await;

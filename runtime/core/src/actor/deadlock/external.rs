@@ -54,7 +54,7 @@ struct Entry {
 }
 
 /// A handler or a task of an actor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Caller(Waiter);
 
 impl Caller {

@@ -2,10 +2,10 @@
 
 use std::{pin::Pin, sync::Arc, time::Duration};
 
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until};
 use treewarden_runtime::TellError;
 
-use super::{Call, Named, NoHolder, WaitLimits, until_diverted};
+use super::{Call, Named, NoHolder, REDIAL_INTERVAL, WaitLimits, needs_no_link, until_diverted};
 use crate::{
     groups::{
         ClusterTellError,
@@ -35,11 +35,13 @@ impl<M: RemoteMessage> Named<M> {
         &self,
         buffer: Arc<Buffer>,
         message: M,
-        deadline: Instant,
     ) -> Pin<Box<dyn Future<Output = Result<(), ClusterTellError<M>>> + Send + '_>> {
         Box::pin(async move {
-            let reserved =
-                wait_for_buffer(&self.name, Call::Tell, deadline, buffer.reserve()).await;
+            let reserved = tokio::select! {
+                biased;
+                permit = buffer.reserve() => Ok(permit),
+                reason = self.until_in_vain(&buffer, Call::Tell, None) => Err(reason),
+            };
             let permit = match reserved {
                 Ok(permit) => permit,
                 Err(reason) => return Err(self.tell_error(reason, message)),
@@ -73,15 +75,18 @@ impl<M: RemoteMessage> Named<M> {
     ) -> Result<(), String> {
         // Without a further holder, the old one may still be handling its backlog.
         let deadline = Instant::now() + self.wait_time;
-        let found = self.wait_for_holder(deadline, Call::Tell).await;
-        let goes_to_origin = matches!(found, Err(NoHolder::Deserted));
+        let goes_to_origin = tokio::select! {
+            biased;
+            found = self.wait_for_holder(deadline, Call::Tell) => matches!(found, Err(NoHolder::Deserted)),
+            () = self.until_deserted(origin.singleton.retiring_node()) => self.cached().is_none(),
+        };
         if goes_to_origin {
             origin.close();
         }
 
         loop {
             let told = if goes_to_origin {
-                let old_holder = self.reference_at(&origin.address);
+                let old_holder = self.reference_at(&origin.singleton.address);
                 old_holder
                     .ok_or("the node has shut down")?
                     .tell(message)
@@ -95,31 +100,60 @@ impl<M: RemoteMessage> Named<M> {
                 return told.map_err(|error| error.to_string());
             };
             message = refused;
+            origin.refusals.notify_waiters();
             sleep(OFFER_INTERVAL).await;
         }
     }
-}
 
-/// Lets a call wait for its caller's buffer. A tell fails if the singleton waits for that caller.
-async fn wait_for_buffer<T>(
-    name: &str,
-    call: Call,
-    deadline: Instant,
-    wait: impl Future<Output = T>,
-) -> Result<T, NoHolder> {
-    tokio::select! {
-        biased;
-        result = timeout_at(deadline, wait) => result.map_err(|_| NoHolder::TimedOut),
-        _ = until_diverted(name, name, call) => Err(NoHolder::TooManyCalls),
+    /// Keeps a call from overtaking the buffered tells of its caller.
+    pub(super) fn wait_for_earlier_tells(
+        &self,
+        buffer: Arc<Buffer>,
+        call: Call,
+        own_deadline: Option<Instant>,
+    ) -> Pin<Box<dyn Future<Output = Result<(), NoHolder>> + Send + '_>> {
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = buffer.until_sent() => Ok(()),
+                reason = self.until_in_vain(&buffer, call, own_deadline) => Err(reason),
+            }
+        })
     }
-}
 
-/// Keeps a call from overtaking the buffered tells of its caller.
-pub(super) fn wait_for_earlier_tells(
-    name: &str,
-    call: Call,
-    buffer: Arc<Buffer>,
-    deadline: Instant,
-) -> Pin<Box<dyn Future<Output = Result<(), NoHolder>> + Send + '_>> {
-    Box::pin(async move { wait_for_buffer(name, call, deadline, buffer.until_sent()).await })
+    /// Resolves when a call must stop waiting for its caller's buffer.
+    ///
+    /// A tell fails if the singleton waits for its sender. It also fails if the holder's mailbox
+    /// refuses, because no sender waits for such a mailbox, and so no search would find a cycle.
+    async fn until_in_vain(
+        &self,
+        buffer: &Buffer,
+        call: Call,
+        own_deadline: Option<Instant>,
+    ) -> NoHolder {
+        tokio::select! {
+            biased;
+            () = self.until_overdue(own_deadline) => NoHolder::TimedOut,
+            _ = until_diverted(&self.name, &self.name, call) => NoHolder::TooManyCalls,
+            () = buffer.origin.refusals.notified(), if call == Call::Tell => NoHolder::TooManyCalls,
+        }
+    }
+
+    /// Resolves at the call's own deadline, or else once the name has lacked a holder for too long.
+    /// With a holder, the buffer waits for capacity, which has no time limit.
+    async fn until_overdue(&self, own_deadline: Option<Instant>) {
+        if let Some(deadline) = own_deadline {
+            return sleep_until(deadline).await;
+        }
+
+        let mut had_holder_at = Instant::now();
+        loop {
+            if self.cached().filter(needs_no_link).is_some() {
+                had_holder_at = Instant::now();
+            } else if had_holder_at.elapsed() >= self.wait_time {
+                return;
+            }
+            sleep(REDIAL_INTERVAL).await;
+        }
+    }
 }

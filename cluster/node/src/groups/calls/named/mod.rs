@@ -27,17 +27,17 @@ use treewarden_runtime::{
     AskError, MessageContext, TellError, plumbing::waits::ExternalWait, routing::AskTerms, wire,
 };
 
-use self::buffered::wait_for_earlier_tells;
 use super::{ask::Question, buffer::Buffer};
 use crate::{
     groups::{
         Address, ClusterGroups, ClusterRef, ClusterTellError, Found,
-        cycles::{CallWait, Party},
+        cycles::{CallWait, Diversion, Party},
         drain,
         handle::Nameless,
         local::LocalAsks,
         watch::{Subject, Watch},
     },
+    membership::NodeId,
     remote::{OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError, repeatable::Repeatable},
 };
 
@@ -262,25 +262,23 @@ impl<M: RemoteMessage> Named<M> {
     }
 
     pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
-        let mut deadline = Instant::now() + self.wait_time;
         if self.groups.directory.buffers.has_any()
             && let Some(buffer) = self.buffer_without_search()
         {
             if !buffer.origin.is_closed() {
-                return self.tell_later(buffer, message, deadline).await;
+                return self.tell_later(buffer, message).await;
             }
-            if let Err(reason) =
-                wait_for_earlier_tells(&self.name, Call::Tell, buffer, deadline).await
-            {
+            if let Err(reason) = self.wait_for_earlier_tells(buffer, Call::Tell, None).await {
                 return Err(self.tell_error(reason, message));
             }
         }
 
+        let mut deadline = Instant::now() + self.wait_time;
         loop {
             let holder = match self.wait_for_holder(deadline, Call::Tell).await {
                 Ok(Waited::Holder(holder)) => holder,
                 Ok(Waited::Diverted(buffer)) => {
-                    return self.tell_later(buffer, message, deadline).await;
+                    return self.tell_later(buffer, message).await;
                 }
                 Err(reason) => return Err(self.tell_error(reason, message)),
             };
@@ -352,8 +350,9 @@ impl<M: RemoteMessage> Named<M> {
         drop(links);
 
         if let Some(buffer) = self.own_buffer() {
-            let sent = wait_for_earlier_tells(&self.name, Call::Ask, buffer, deadline).await;
-            sent.map_err(|reason| self.ask_error(reason))?;
+            let sent = self.wait_for_earlier_tells(buffer, Call::Ask, own_deadline);
+            sent.await.map_err(|reason| self.ask_error(reason))?;
+            deadline = next_deadline();
         }
 
         loop {
@@ -455,7 +454,10 @@ impl<M: RemoteMessage> Named<M> {
                 biased;
                 found = self.await_search() => found.map(Waited::Holder),
                 origin = until_diverted(&self.name, &self.provider, call) => {
-                    let buffer = self.groups.directory.buffers.open(&self.name, &origin);
+                    if self.groups.is_deserted(&self.name, origin.retiring_node()) == Some(true) {
+                        return Err(NoHolder::Deserted);
+                    }
+                    let buffer = self.groups.directory.buffers.open(&origin);
                     Ok(Waited::Diverted(buffer.expect("only an actor reports its wait")))
                 }
             }
@@ -540,15 +542,15 @@ impl<M: RemoteMessage> Named<M> {
                 () = connect => {}
                 change = name.changed() => change.ok_or(NoHolder::ShutDown)?,
                 () = sleep(REDIAL_INTERVAL), if unconnected.is_some() => {}
-                () = self.until_deserted(), if unconnected.is_none() => return Err(NoHolder::Deserted),
+                () = self.until_deserted(None), if unconnected.is_none() => return Err(NoHolder::Deserted),
             }
         }
     }
 
     /// Resolves when the name gets no further holder. That depends on membership, so it is polled.
-    async fn until_deserted(&self) {
+    async fn until_deserted(&self, retiring: Option<&NodeId>) {
         loop {
-            match self.groups.is_deserted(&self.provider) {
+            match self.groups.is_deserted(&self.provider, retiring) {
                 Some(true) => return,
                 Some(false) => sleep(REDIAL_INTERVAL).await,
                 None => pending().await,
@@ -656,7 +658,7 @@ impl<M: RemoteMessage> Named<M> {
 
 /// Reports a call's wait for the holder of `name` to the search for [cycles](crate::groups::cycles),
 /// and returns the singleton that waits for the caller if the search ends it.
-async fn until_diverted(name: &str, provider: &str, call: Call) -> Address {
+async fn until_diverted(name: &str, provider: &str, call: Call) -> Diversion {
     // The buckets of a keyed set are no singletons.
     let mut wait = ExternalWait::default();
     if name == provider {
