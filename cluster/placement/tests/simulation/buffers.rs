@@ -59,6 +59,8 @@ enum Reaction {
     #[default]
     None,
     AsksWorker,
+    /// Asks the worker for two notices, and does the same for this many further notices.
+    Refills(usize),
     Sleeps(Duration),
 }
 
@@ -161,6 +163,12 @@ impl Actor for Member {
                 match reaction {
                     Reaction::None => {}
                     Reaction::AsksWorker => self.peer.ask(|done| Msg::Work(0, done)).await?,
+                    Reaction::Refills(further) => {
+                        self.peer.ask(|done| Msg::Work(2, done)).await?;
+                        if further > 0 {
+                            self.log.locked().next_notice = Reaction::Refills(further - 1);
+                        }
+                    }
                     Reaction::Sleeps(time) => sleep(time).await,
                 }
                 self.log.locked().notices.push(number);
@@ -386,6 +394,17 @@ fn full_buffer_does_not_deadlock_with_the_next_holder() {
         let returned = scene.log.locked().returned_as_full;
         assert!((1..BURST - BUFFER_CAPACITY).contains(&returned));
         scene.assert_handled(1, BURST - returned);
+    }
+}
+
+#[test]
+fn buffer_that_stays_full_does_not_hold_up_each_message() {
+    for worker in [1, NEXT] {
+        let mut scene = Scene::with_worker_on(worker).declare(&[FIRST, NEXT]);
+        scene.hand_over_with_burst(Reaction::Refills(300));
+
+        let accepted = scene.log.locked().accepted;
+        scene.assert_handled(1, accepted);
     }
 }
 

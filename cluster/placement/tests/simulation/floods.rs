@@ -37,6 +37,8 @@ enum Msg {
     AwaitSleep(Duration),
     Sleep(Duration, Reply<()>),
     Item(usize),
+    /// Tells the peer two items at once, and then replies.
+    SendTwo(Reply<()>),
 }
 
 impl RemoteMessage for Msg {
@@ -49,6 +51,8 @@ struct Log {
     accepted: usize,
     returned_as_full: usize,
     handled: Vec<usize>,
+    /// The number of further items for which their receiver asks for two more.
+    refills: usize,
 }
 
 struct Talker {
@@ -97,7 +101,20 @@ impl Actor for Talker {
                 sleep(time).await;
                 done.send(());
             }
-            Msg::Item(number) => self.log.locked().handled.push(number),
+            Msg::Item(number) => {
+                self.log.locked().handled.push(number);
+                if self.log.locked().refills > 0 {
+                    self.peer.ask(Msg::SendTwo).await?;
+                    self.log.locked().refills -= 1;
+                }
+            }
+            Msg::SendTwo(done) => {
+                for number in 0..2 {
+                    let told = self.peer.tell(Msg::Item(number)).await;
+                    self.log.locked().accepted += usize::from(told.is_ok());
+                }
+                done.send(());
+            }
         }
         Ok(())
     }
@@ -282,6 +299,22 @@ fn tell_of_a_cycle_is_returned_once_the_overdraft_is_used_up() {
     assert_eq!(log.returned_as_full, 1);
     assert!((OVERDRAFT..OVERDRAFT + MANY).contains(&log.accepted));
     assert_eq!(log.handled, Vec::from_iter(0..log.accepted));
+}
+
+#[test]
+fn cycle_that_closes_with_each_message_is_not_held_up_each_time() {
+    let mut scene = Scene::new();
+    scene.log.locked().refills = 1_000;
+    let asker = scene.spawn(A, B);
+    scene.spawn(B, A);
+    scene.cluster.on(A.machine, async move |_| {
+        assert!(asker.tell(Msg::Fetch(2 * OVERDRAFT)).await.is_ok());
+    });
+    scene.cluster.run_for(60 * SECOND);
+
+    let log = scene.log.locked();
+    assert_eq!(log.refills, 0);
+    assert_eq!(log.handled.len(), log.accepted);
 }
 
 #[test]

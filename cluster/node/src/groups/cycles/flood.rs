@@ -64,19 +64,16 @@ impl BacklogWatch {
                 target: target.to_owned(),
             };
             let handled = actor.handled();
-            let search = match earlier
-                .remove(&mailbox)
-                .filter(|last| last.handled == handled)
-            {
-                None => Weak::new(),
+            let search = match earlier.remove(&mailbox) {
                 Some(last) if last.search.strong_count() > 0 => last.search,
-                Some(_) => {
+                Some(last) if last.handled == handled => {
                     let address = Address {
                         node: links.id(),
                         target: target.to_owned(),
                     };
                     start_search(ClusterGroups::new(directory.clone()), actor, address, since)
                 }
+                _ => Weak::new(),
             };
             self.backlogged
                 .insert(mailbox, Backlogged { handled, search });
@@ -93,7 +90,8 @@ impl BacklogWatch {
     }
 }
 
-/// Searches until the actor takes a message or holds up no sender. The result is alive for that time.
+/// Searches until the actor takes a message or holds up no sender, and then while its cycles keep
+/// closing again. Each of those would otherwise wait for two checks. The result is alive for that time.
 fn start_search(
     groups: ClusterGroups,
     actor: Inspected,
@@ -121,7 +119,7 @@ fn start_search(
     };
 
     groups.detach(async move {
-        while is_stuck() {
+        while is_stuck() || rounds.has_found_cycle_within(CHECK_INTERVAL) {
             rounds.round().await;
             rounds.pause().await;
         }

@@ -35,10 +35,16 @@ pub(super) struct Search {
     groups: ClusterGroups,
     origin: Inspected,
     goal: Goal,
-    last_cycle_at: Instant,
+    started_at: Instant,
+    last_cycle_at: Option<Instant>,
     pause_max: Duration,
-    /// The overdraft of each node that has had a sender in a cycle. They end with the search.
+    /// The number of messages that the origin had taken at the last round.
+    handled: u64,
+    /// The overdraft of each node that has had a sender in a cycle. They end when the origin takes its
+    /// next message.
     overdrafts: HashMap<NodeId, Arc<Overdraft>>,
+    has_warned_of_overdraft: bool,
+    has_warned_of_refusal: bool,
     /// The origin's waits for the local actors that the last round has reached. With these, the
     /// system's detector ends the cycles that have a local wait for capacity.
     indirect_waits: Vec<IndirectWait>,
@@ -55,22 +61,31 @@ impl Search {
     ) -> Self {
         Self {
             groups,
+            handled: origin.handled(),
             origin,
             goal: Goal {
                 origin: address,
                 singleton: None,
                 refuses_tells: false,
             },
-            last_cycle_at: since,
+            started_at: since,
+            last_cycle_at: None,
             pause_max,
             overdrafts: HashMap::default(),
+            has_warned_of_overdraft: false,
+            has_warned_of_refusal: false,
             indirect_waits: Vec::new(),
         }
     }
 
+    /// Returns whether a round has ended a cycle within the last `period`.
+    pub(super) fn has_found_cycle_within(&self, period: Duration) -> bool {
+        self.last_cycle_at.is_some_and(|at| at.elapsed() < period)
+    }
+
     /// Waits until the next round is due.
     pub(super) async fn pause(&self) {
-        let pause = self.last_cycle_at.elapsed() / PAUSE_DIVISOR;
+        let pause = self.last_cycle_at.unwrap_or(self.started_at).elapsed() / PAUSE_DIVISOR;
         sleep(pause.clamp(PAUSE_MIN, self.pause_max)).await;
     }
 
@@ -79,10 +94,14 @@ impl Search {
     /// An actor reports its waits after it was inspected, so each round gets one actor further.
     pub(super) async fn round(&mut self) {
         self.indirect_waits.clear();
-        let handled = self.origin.handled();
-        let me = self.goal.origin.node.clone();
         self.goal.singleton = self.groups.diversion_to(&self.origin);
+        let handled = self.origin.handled();
+        if std::mem::replace(&mut self.handled, handled) != handled {
+            self.overdrafts.clear();
+            self.goal.refuses_tells = false;
+        }
 
+        let me = self.goal.origin.node.clone();
         let findings = inspect(&self.origin, &self.goal);
         self.act_on(&findings, &me);
         let mut unvisited = findings.awaited;
@@ -107,7 +126,7 @@ impl Search {
 
     fn act_on(&mut self, findings: &Findings, node: &NodeId) {
         if findings.has_diverted || findings.needs_credit {
-            self.last_cycle_at = Instant::now();
+            self.last_cycle_at = Some(Instant::now());
         }
         if findings.needs_credit {
             self.make_room_for(node.clone());
@@ -131,27 +150,30 @@ impl Search {
             return;
         }
 
-        match self.overdrafts.get(&node) {
-            None => {
+        let Some(overdraft) = self.overdrafts.get(&node) else {
+            if !std::mem::replace(&mut self.has_warned_of_overdraft, true) {
                 tracing::warn!(
                     path = %self.origin.path(), sender = %node,
                     "deadlock across nodes: this actor waits for an actor that waits for capacity in \
                      its mailbox. The mailbox now accepts that node's messages beyond the capacity, up \
                      to a limit. To remove the cycle, return results as replies and ask in `Context::pipe`"
                 );
-                let overdraft = links.grant_overdraft(target, &node);
-                self.overdrafts.insert(node, overdraft);
             }
-            Some(overdraft) if overdraft.is_used_up() && !self.goal.refuses_tells => {
+            let overdraft = links.grant_overdraft(target, &node);
+            self.overdrafts.insert(node, overdraft);
+            return;
+        };
+
+        if overdraft.is_used_up() {
+            self.goal.refuses_tells = true;
+            if !std::mem::replace(&mut self.has_warned_of_refusal, true) {
                 tracing::warn!(
                     path = %self.origin.path(), sender = %node,
                     "deadlock across nodes: this actor's mailbox has used up its overdraft, so the tells \
                      of the cycle are returned to their senders (`RemoteTellError::Full`). Send less \
                      from that node while this actor waits, or give this actor an unbounded mailbox"
                 );
-                self.goal.refuses_tells = true;
             }
-            Some(_) => {}
         }
     }
 
