@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use treewarden_base::env::PerProcess;
 use treewarden_runtime::{Actor, ActorRef, System};
 
+pub use crate::groups::calls::hints::KeyLocation;
 pub use crate::groups::calls::keyed::{
     BUCKET_PREFIX, BUCKETS, DroppedAsk, KeyedCall, OpenReplies, Turn, bucket_name, bucket_of,
     dropped_ask_target, full_name, shortened, turn_target,

@@ -40,6 +40,9 @@ use crate::{
 /// The group of the actors that are draining or stopped, but keep their names and groups.
 pub(super) const STOPPED: &str = "~stopped";
 
+/// The group of the singletons that have withdrawn their names, and are not gone yet.
+pub(super) const RETIRING: &str = "~retiring";
+
 /// The member of [`STOPPED`] that stands for all actors of its node.
 pub(super) const WHOLE_NODE: &str = "*";
 

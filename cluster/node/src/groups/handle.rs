@@ -20,7 +20,7 @@ use treewarden_runtime::{
 use super::{
     calls::{buffer::Buffers, hints::Hints},
     cycles::Diversion,
-    drain::{self, STOPPED, WHOLE_NODE},
+    drain::{self, RETIRING, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks, Targets},
     reference::ClusterRef,
@@ -203,6 +203,7 @@ impl Directory {
     pub(crate) fn nodes_of_groups(&self) -> BTreeMap<String, Vec<String>> {
         let mut groups = self.locked().replica.nodes_of_groups();
         groups.remove(STOPPED);
+        groups.remove(RETIRING);
         groups
     }
 
@@ -455,6 +456,8 @@ impl ClusterGroups {
         let target = self.target_of(actor);
         self.directory.with(|state| {
             if state.locals.contains_key(&target) {
+                // In a full directory, the buffered tells only keep waiting for the next holder.
+                let _ = state.replica.join(RETIRING, &target);
                 let singleton = LocalSingleton {
                     target,
                     has_withdrawn: true,
@@ -480,7 +483,6 @@ impl ClusterGroups {
                 node: links.id(),
                 target: singleton.target.clone(),
             },
-            has_withdrawn: singleton.has_withdrawn,
         };
         let singletons = Vec::from_iter(self.directory.locked().singletons.iter().map(describe));
 

@@ -11,7 +11,10 @@ use std::{
 use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 
-use super::{change::Change, drain::STOPPED};
+use super::{
+    change::Change,
+    drain::{RETIRING, STOPPED},
+};
 
 /// The number of unread changes that a subscriber may have even if the directory is empty.
 const UNREAD_MIN: usize = 1024;
@@ -95,7 +98,10 @@ impl Drop for Subscribers {
 }
 
 fn announces_a_stop(change: &Change) -> bool {
-    matches!(change, Change::Joined { group, .. } | Change::Left { group, .. } if group == STOPPED)
+    let (Change::Joined { group, .. } | Change::Left { group, .. }) = change else {
+        return false;
+    };
+    group == STOPPED || group == RETIRING
 }
 
 /// A subscription to changes of names and groups. Drop it to unsubscribe.

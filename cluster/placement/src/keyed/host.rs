@@ -16,7 +16,7 @@ use treewarden_base::{
     sync::MutexExt,
 };
 use treewarden_cluster::{
-    internal::{DroppedAsk, Server, Turn, bucket_of, dropped_ask_target, turn_target},
+    internal::{DroppedAsk, KeyLocation, Server, Turn, bucket_of, dropped_ask_target, turn_target},
     remote::RemoteMessage,
     singleton::{SingletonCommand, SingletonConfig, SingletonElection},
 };
@@ -111,9 +111,14 @@ pub(super) async fn serve<M: RemoteMessage>(
     };
     node.groups().hint_own_key(name, Arc::new(is_own_key));
     let weak = Arc::downgrade(&host);
-    let actor_of_key = move |key: &str| weak.upgrade()?.bucket_of(key)?.actors.inspected(key);
-    node.groups()
-        .hint_actor_of_key(name, Arc::new(actor_of_key));
+    let locate_key = move |key: &str| {
+        let bucket = weak.upgrade()?.bucket_of(key)?;
+        Some(KeyLocation {
+            actor: bucket.actors.inspected(key),
+            predecessors: bucket.predecessors.nodes(),
+        })
+    };
+    node.groups().hint_key_location(name, Arc::new(locate_key));
 
     // The name of a bucket may still be visible at its previous holder.
     let _name_precedence = node

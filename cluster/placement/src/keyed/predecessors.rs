@@ -7,6 +7,7 @@
 use std::{sync::Arc, time::Duration};
 
 use tokio::{sync::watch, time::sleep};
+use treewarden_cluster::membership::NodeId;
 
 use super::{
     Settings,
@@ -43,6 +44,10 @@ impl Predecessors {
             hosts.retain(is_listed);
             hosts.len() != before
         });
+    }
+
+    pub(super) fn nodes(&self) -> Vec<NodeId> {
+        Vec::from_iter(self.hosts.borrow().iter().map(|host| host.node.clone()))
     }
 
     /// Waits until each predecessor has confirmed that the key has stopped, or was removed.

@@ -9,10 +9,10 @@ use tokio::time::sleep;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::groups::ClusterGroups;
-use treewarden_cluster::remote::{LinkCount, RemoteMessage};
+use treewarden_cluster::remote::{LinkCount, RemoteAskError, RemoteMessage};
 use treewarden_placement::keyed::Keyed;
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::{Actor, Context, Failure, Mailbox, Overflow, Reply};
+use treewarden_runtime::{Actor, AskError, Context, Failure, Mailbox, Overflow, Reply};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
 
@@ -35,6 +35,9 @@ enum Msg {
     SlowJob,
     /// Makes the singleton ask the key with this number for four notices.
     JobForKey(usize),
+    /// Makes the singleton ask the first key for one notice, which that sends after a second.
+    LateJobForKey,
+    LateWork(Reply<()>),
     /// Makes the worker tell the singleton this many notices before it replies.
     Work(usize, Reply<()>),
     /// Makes the singleton ask the worker for a [`Burst`](Self::Burst).
@@ -45,6 +48,8 @@ enum Msg {
     Stream,
     /// Makes the worker ask the singleton for the number of notices.
     Check,
+    /// Like a check, with a timeout of one second.
+    CheckBriefly,
     Count(Reply<usize>),
     Notice(usize),
 }
@@ -66,7 +71,9 @@ enum Reaction {
 
 #[derive(Default)]
 struct Log {
+    /// The number of starts that ask the worker for a notice, and then fail.
     failing_starts: usize,
+    starts_fail: bool,
     /// What the singleton does for its next notice.
     next_notice: Reaction,
     jobs: usize,
@@ -75,6 +82,7 @@ struct Log {
     returned_otherwise: usize,
     notices: Vec<usize>,
     counted: Option<usize>,
+    ask_error: Option<RemoteAskError>,
 }
 
 /// The singleton or its worker.
@@ -105,6 +113,9 @@ impl Actor for Member {
     type Error = Failure;
 
     async fn started(&mut self, _: &mut Context<Self>) -> Result<(), Failure> {
+        if self.log.locked().starts_fail {
+            return Err(Failure::msg("the start fails"));
+        }
         if self.log.locked().failing_starts == 0 {
             return Ok(());
         }
@@ -131,6 +142,15 @@ impl Actor for Member {
                 sleep(4 * SECOND / 1000).await;
                 self.log.locked().jobs += 1;
             }
+            Msg::LateJobForKey => {
+                self.groups.keyed("keys").of(0).ask(Msg::LateWork).await?;
+                self.log.locked().jobs += 1;
+            }
+            Msg::LateWork(done) => {
+                sleep(SECOND).await;
+                self.send_notices(1).await;
+                done.send(());
+            }
             Msg::Work(count, done) => {
                 self.send_notices(count).await;
                 done.send(());
@@ -156,6 +176,10 @@ impl Actor for Member {
             Msg::Check => {
                 let counted = self.peer.ask(Msg::Count).await?;
                 self.log.locked().counted = Some(counted);
+            }
+            Msg::CheckBriefly => {
+                let counted = self.peer.ask(Msg::Count).timeout(SECOND).await;
+                self.log.locked().ask_error = counted.err();
             }
             Msg::Count(reply) => reply.send(self.log.locked().notices.len()),
             Msg::Notice(number) => {
@@ -229,6 +253,24 @@ impl Scene {
         self
     }
 
+    fn host_keys_on(&mut self, machine: usize) {
+        let log = self.log.clone();
+        self.cluster.on(machine, async move |program| {
+            let groups = program.node.groups();
+            let peer = groups.named("z");
+            let member = Member { groups, peer, log };
+            let keyed = Keyed::new("keys", &program.node, move |_| ready(Ok(member.clone())));
+            program.tree.start_child(keyed).await.unwrap();
+        });
+    }
+
+    /// Stops one child of a machine's tree.
+    fn terminate(&mut self, machine: usize, child: &'static str) {
+        self.cluster.on(machine, async move |program| {
+            program.tree.terminate_child(child).await.unwrap();
+        });
+    }
+
     /// Sends jobs that the singleton handles without its name if it stops now.
     fn send_late_jobs(&mut self, jobs: usize, notices: usize) {
         self.cluster.on(FIRST, async move |program| {
@@ -289,15 +331,7 @@ fn remote_worker_can_send_more_than_a_mailbox_holds() {
 #[test]
 fn backlog_is_finished_although_each_job_waits_for_another_key() {
     let mut scene = Scene::with_worker_on(FIRST);
-    let log = scene.log.clone();
-    scene.cluster.on(FIRST, async move |program| {
-        let groups = program.node.groups();
-        let peer = groups.named("z");
-        let member = Member { groups, peer, log };
-        let keyed = Keyed::new("keys", &program.node, move |_| ready(Ok(member.clone())));
-        program.tree.start_child(keyed).await.unwrap();
-    });
-
+    scene.host_keys_on(FIRST);
     let mut scene = scene.declare(&[FIRST, NEXT]);
     scene.send_late_jobs(0, 0);
     scene.cluster.on(FIRST, async |program| {
@@ -311,6 +345,34 @@ fn backlog_is_finished_although_each_job_waits_for_another_key() {
     let log = scene.log.locked();
     assert_eq!(log.jobs, 1_000);
     assert_eq!(log.notices.len(), 4_000);
+}
+
+#[test]
+fn cycle_is_found_through_a_key_that_moves_or_stops() {
+    for has_next_host in [true, false] {
+        let mut scene = Scene::with_worker_on(FIRST);
+        scene.host_keys_on(1);
+        let mut scene = scene.declare(&[FIRST, NEXT]);
+        scene.send_late_jobs(0, 0);
+        scene.cluster.on(FIRST, async |program| {
+            let singleton = program.node.groups().named("z");
+            assert!(singleton.tell(Msg::LateJobForKey).await.is_ok());
+        });
+        let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
+        scene.cluster.run_for(2 * SECOND + SECOND / 4);
+
+        // The key has accepted its job, and sends the notice after its bucket has closed.
+        if has_next_host {
+            scene.host_keys_on(NEXT);
+        }
+        let host_stops = scene.cluster.begin_stop(1, Stop::TreeFirst);
+        scene.cluster.run_for(2 * SECOND);
+        assert_eq!(scene.log.locked().jobs, 1, "{has_next_host}");
+
+        scene.cluster.join(stopping);
+        scene.cluster.join(host_stops);
+        scene.assert_handled(1, 1);
+    }
 }
 
 #[test]
@@ -466,11 +528,7 @@ fn buffered_tells_go_to_the_old_holder_if_its_successor_stops_too() {
         assert_eq!(scene.log.locked().accepted, 5);
 
         // Only the candidate stops, so the worker is still there for the second job.
-        let candidate_stops = scene.cluster.spawn(NEXT, {
-            let tree = scene.cluster.program(NEXT).tree.clone();
-            async move { tree.terminate_child("z").await.unwrap() }
-        });
-        scene.cluster.join(candidate_stops);
+        scene.terminate(NEXT, "z");
         scene.cluster.join(stopping);
         scene.assert_handled(2, 5);
         assert_eq!(scene.log.locked().returned_otherwise, 3);
@@ -487,17 +545,67 @@ fn buffered_tells_wait_for_a_late_successor() {
 }
 
 #[test]
-fn node_that_leaves_counts_the_buffered_tells_without_a_holder() {
-    let mut scene = Scene::with_worker_on(1).declare(&[FIRST]);
-    scene.send_late_jobs(2, 2);
+fn buffered_tells_outlast_the_stop_of_all_candidates() {
+    for returns_first in [true, false] {
+        let mut scene = Scene::with_worker_on(1).declare(&[FIRST, 1]);
+        scene.send_late_jobs(1, 5);
+
+        // The successor never runs, because each of its starts fails.
+        scene.log.locked().starts_fail = true;
+        scene.terminate(FIRST, "z");
+        let restart = |scene: &mut Scene| {
+            scene.cluster.on(FIRST, async |program| {
+                program.tree.restart_child("z").await.unwrap();
+            });
+            scene.cluster.run_for(SECOND);
+        };
+        if returns_first {
+            restart(&mut scene);
+        }
+        scene.terminate(1, "z");
+        scene.cluster.run_for(SECOND);
+        if !returns_first {
+            restart(&mut scene);
+        }
+
+        scene.log.locked().starts_fail = false;
+        scene.cluster.run_for(20 * SECOND);
+        scene.assert_handled(1, 5);
+    }
+}
+
+#[test]
+fn ask_with_a_timeout_expires_behind_buffered_tells() {
+    let mut scene = Scene::with_worker_on(NEXT);
+    scene.mailbox = || Mailbox::bounded(4);
+    let mut scene = scene.declare(&[FIRST, NEXT]);
+    scene.log.locked().next_notice = Reaction::Sleeps(60 * SECOND);
+    scene.send_late_jobs(1, 20);
     scene.stop_first(Stop::TreeFirst);
 
-    let unsent = scene.cluster.on(1, async |program| {
-        let counters = program.node.links().counters();
-        let before = counters.count(LinkCount::MessagesUnsent);
-        program.node.shutdown().await;
-        sleep(SECOND).await;
-        counters.count(LinkCount::MessagesUnsent) - before
+    scene.cluster.on(NEXT, async |program| {
+        let worker = program.node.groups().named("worker");
+        assert!(worker.tell(Msg::CheckBriefly).await.is_ok());
     });
-    assert_eq!(unsent, 4);
+    scene.cluster.run_for(2 * SECOND);
+    assert_eq!(scene.log.locked().ask_error, Some(AskError::Expired.into()));
+}
+
+#[test]
+fn node_that_leaves_counts_the_buffered_tells_without_a_holder() {
+    for candidates in [&[FIRST][..], &[FIRST, 1]] {
+        let mut scene = Scene::with_worker_on(1).declare(candidates);
+        scene.send_late_jobs(2, 2);
+        scene.log.locked().starts_fail = true;
+        scene.stop_first(Stop::TreeFirst);
+
+        let unsent = scene.cluster.on(1, async |program| {
+            let counters = program.node.links().counters();
+            let before = counters.count(LinkCount::MessagesUnsent);
+            program.node.shutdown().await;
+            sleep(SECOND).await;
+            counters.count(LinkCount::MessagesUnsent) - before
+        });
+        assert_eq!(unsent, 4);
+    }
 }

@@ -54,7 +54,7 @@ pub(super) struct Origin {
     pub(super) singleton: Diversion,
     /// Is notified whenever the full mailbox of a local holder refuses a buffered tell.
     pub(super) refusals: Notify,
-    /// Whether a tell that was buffered for it has missed the next holder.
+    /// Whether a tell that was buffered for it has failed.
     is_closed: AtomicBool,
     has_warned: AtomicBool,
 }

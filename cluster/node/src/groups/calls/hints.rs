@@ -10,14 +10,23 @@ use crate::{groups::ClusterGroups, membership::NodeId};
 
 type IsDeserted = Arc<dyn Fn(Option<&NodeId>) -> bool + Send + Sync>;
 type IsOwnKey = Arc<dyn Fn(&str) -> bool + Send + Sync>;
-type ActorOfKey = Arc<dyn Fn(&str) -> Option<Inspected> + Send + Sync>;
+type LocateKey = Arc<dyn Fn(&str) -> Option<KeyLocation> + Send + Sync>;
+
+/// What a host knows about the actor of a key.
+#[derive(Debug, Default)]
+pub struct KeyLocation {
+    /// The actor on this host.
+    pub actor: Option<Inspected>,
+    /// The previous hosts of its bucket, which may still run an actor of the key.
+    pub predecessors: Vec<NodeId>,
+}
 
 /// The functions are called outside of these locks.
 #[derive(Default)]
 pub(crate) struct Hints {
     is_deserted: Mutex<HashMap<String, IsDeserted>>,
     is_own_key: Mutex<HashMap<String, IsOwnKey>>,
-    actor_of_key: Mutex<HashMap<String, ActorOfKey>>,
+    locate_key: Mutex<HashMap<String, LocateKey>>,
     singletons: Mutex<HashMap<String, Weak<()>>>,
 }
 
@@ -54,17 +63,17 @@ impl ClusterGroups {
         hints.locked().insert(name.to_owned(), is_own_key);
     }
 
-    /// Sets the function that returns the local actor of a key of `name`.
+    /// Sets the function that finds the actor of a key of `name`.
     #[doc(hidden)]
-    pub fn hint_actor_of_key(&self, name: &str, actor_of_key: ActorOfKey) {
-        let hints = &self.directory.hints.actor_of_key;
-        hints.locked().insert(name.to_owned(), actor_of_key);
+    pub fn hint_key_location(&self, name: &str, locate_key: LocateKey) {
+        let hints = &self.directory.hints.locate_key;
+        hints.locked().insert(name.to_owned(), locate_key);
     }
 
-    pub(in crate::groups) fn actor_of_key(&self, name: &str, key: &str) -> Option<Inspected> {
-        let hints = &self.directory.hints.actor_of_key;
-        let actor_of_key = hints.locked().get(name).cloned()?;
-        actor_of_key(key)
+    pub(in crate::groups) fn locate_key(&self, name: &str, key: &str) -> KeyLocation {
+        let hint = self.directory.hints.locate_key.locked().get(name).cloned();
+        hint.and_then(|locate_key| locate_key(key))
+            .unwrap_or_default()
     }
 
     /// Returns whether `name` gets no further holder, or `None` if this node has no hint. The

@@ -287,6 +287,7 @@ impl<M: RemoteMessage> Describe for OfKey<M> {
         let party = Party::Key {
             set: self.name.to_string(),
             key: self.key.to_string(),
+            predecessor: None,
         };
         let is_tell = false;
         Arc::new(CallWait { party, is_tell })

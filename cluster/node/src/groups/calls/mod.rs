@@ -3,7 +3,7 @@
 mod ask;
 mod blocking;
 pub(super) mod buffer;
-pub(super) mod hints;
+pub(crate) mod hints;
 pub(crate) mod keyed;
 mod monitor;
 mod named;

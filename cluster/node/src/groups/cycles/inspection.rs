@@ -79,9 +79,11 @@ impl Endpoint<Request> for Inspector {
         let Some(directory) = self.0.upgrade() else {
             return Offered::Gone(request);
         };
-        let actor = local_actor(&ClusterGroups::new(directory), &request.party);
+        let Located { actor, elsewhere } = locate(&ClusterGroups::new(directory), &request.party);
         let findings = actor.map(|actor| inspect(&actor, &request.goal));
-        request.reply.send(findings.unwrap_or_default());
+        let mut findings = findings.unwrap_or_default();
+        findings.awaited.extend(elsewhere);
+        request.reply.send(findings);
         Offered::Taken
     }
 
@@ -119,13 +121,32 @@ pub(super) fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
     findings
 }
 
-pub(super) fn local_actor(groups: &ClusterGroups, party: &Party) -> Option<Inspected> {
-    match party {
-        Party::Exposed(address) => groups.directory.links()?.inspected(&address.target),
-        Party::Key { set, key } => groups.actor_of_key(set, key),
-        Party::Singleton(name) => {
-            let target = groups.singleton_target(name)?;
-            groups.directory.links()?.inspected(&target)
+/// A party, as far as this node knows it.
+pub(super) struct Located {
+    pub(super) actor: Option<Inspected>,
+    /// The places on other nodes where it may run too.
+    pub(super) elsewhere: Vec<Party>,
+}
+
+pub(super) fn locate(groups: &ClusterGroups, party: &Party) -> Located {
+    let exposed = |target: &str| groups.directory.links()?.inspected(target);
+    let mut elsewhere = Vec::new();
+    let actor = match party {
+        Party::Exposed(address) => exposed(&address.target),
+        Party::Singleton(name) => groups
+            .singleton_target(name)
+            .and_then(|target| exposed(&target)),
+        Party::Key { set, key, .. } => {
+            let location = groups.locate_key(set, key);
+            for node in location.predecessors {
+                elsewhere.push(Party::Key {
+                    set: set.clone(),
+                    key: key.clone(),
+                    predecessor: Some(node),
+                });
+            }
+            location.actor
         }
-    }
+    };
+    Located { actor, elsewhere }
 }

@@ -31,6 +31,8 @@ pub(super) enum Party {
     Key {
         set: String,
         key: String,
+        /// A host that may still run the key after a move. `None` stands for the current host.
+        predecessor: Option<NodeId>,
     },
     /// The singleton with this name, on any node. A call waits for its name or for a buffer.
     Singleton(String),
@@ -41,14 +43,6 @@ pub(super) enum Party {
 pub(super) struct Diversion {
     pub(super) name: String,
     pub(super) address: Address,
-    pub(super) has_withdrawn: bool,
-}
-
-impl Diversion {
-    /// Returns the singleton's node if that hands over. It stays a candidate until it has done so.
-    pub(super) fn retiring_node(&self) -> Option<&NodeId> {
-        self.has_withdrawn.then_some(&self.address.node)
-    }
 }
 
 /// The subject of a call's wait.

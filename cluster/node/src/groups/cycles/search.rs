@@ -11,7 +11,7 @@ use treewarden_runtime::{
 
 use super::{
     Party,
-    inspection::{Findings, Goal, Request, TARGET, inspect, local_actor},
+    inspection::{Findings, Goal, Located, Request, TARGET, inspect, locate},
 };
 use crate::{
     groups::{
@@ -179,14 +179,23 @@ impl Search {
 
     /// Returns the nodes on which a party may run.
     fn nodes_of(&self, party: &Party) -> Vec<NodeId> {
-        match party {
-            Party::Exposed(address) => vec![address.node.clone()],
-            Party::Key { set, key } => {
-                let ingress = self.groups.whereis(&bucket_name(set, bucket_of(key)));
-                Vec::from_iter(ingress.map(|found| found.address.node))
-            }
-            // The directory does not show a singleton without its name.
-            Party::Singleton(_) => self.groups.directory.with(|state| {
+        let host = match party {
+            Party::Exposed(address) => Some(address.node.clone()),
+            Party::Key {
+                set,
+                key,
+                predecessor,
+            } => predecessor.clone().or_else(|| {
+                let ingress = self.groups.whereis(&bucket_name(set, bucket_of(key)))?;
+                Some(ingress.address.node)
+            }),
+            Party::Singleton(_) => None,
+        };
+
+        // The directory does not show a singleton or a bucket that has withdrawn its name.
+        match host {
+            Some(host) => vec![host],
+            None => self.groups.directory.with(|state| {
                 let others = state.replica.reachable();
                 others.chain([state.replica.id()]).cloned().collect()
             }),
@@ -195,13 +204,15 @@ impl Search {
 
     /// Inspects a party of this node. The origin had taken `handled` messages at the start of the round.
     fn inspect_here(&mut self, party: &Party, handled: u64) -> Findings {
-        let is_other = |actor: &Inspected| actor.identity() != self.origin.identity();
-        let Some(actor) = local_actor(&self.groups, party).filter(is_other) else {
-            return Findings::default();
-        };
-        let wait = self.origin.wait_indirectly_for(&actor, handled);
-        self.indirect_waits.push(wait);
-        inspect(&actor, &self.goal)
+        let Located { actor, elsewhere } = locate(&self.groups, party);
+        let mut findings = Findings::default();
+        if let Some(actor) = actor.filter(|actor| actor.identity() != self.origin.identity()) {
+            let wait = self.origin.wait_indirectly_for(&actor, handled);
+            self.indirect_waits.push(wait);
+            findings = inspect(&actor, &self.goal);
+        }
+        findings.awaited.extend(elsewhere);
+        findings
     }
 
     /// Finds nothing on a node that does not respond. The next round tries it again.

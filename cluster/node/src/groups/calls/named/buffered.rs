@@ -8,10 +8,11 @@ use treewarden_runtime::TellError;
 use super::{Call, Named, NoHolder, REDIAL_INTERVAL, WaitLimits, needs_no_link, until_diverted};
 use crate::{
     groups::{
-        ClusterTellError,
+        ClusterRef, ClusterTellError,
         calls::buffer::{Buffer, Delivery, Origin},
+        drain::RETIRING,
     },
-    remote::RemoteMessage,
+    remote::{RemoteMessage, RemoteTellError},
 };
 
 /// How often a buffered tell is offered to a local mailbox that refuses it.
@@ -37,6 +38,9 @@ impl<M: RemoteMessage> Named<M> {
         message: M,
     ) -> Pin<Box<dyn Future<Output = Result<(), ClusterTellError<M>>> + Send + '_>> {
         Box::pin(async move {
+            if self.is_deserted_after(&buffer.origin) {
+                return Err(self.tell_error(NoHolder::Deserted, message));
+            }
             let reserved = tokio::select! {
                 biased;
                 permit = buffer.reserve() => Ok(permit),
@@ -73,36 +77,67 @@ impl<M: RemoteMessage> Named<M> {
         mut message: M,
         origin: Arc<Origin>,
     ) -> Result<(), String> {
-        // Without a further holder, the old one may still be handling its backlog.
-        let deadline = Instant::now() + self.wait_time;
-        let goes_to_origin = tokio::select! {
-            biased;
-            found = self.wait_for_holder(deadline, Call::Tell) => matches!(found, Err(NoHolder::Deserted)),
-            () = self.until_deserted(origin.singleton.retiring_node()) => self.cached().is_none(),
-        };
-        if goes_to_origin {
-            origin.close();
-        }
-
         loop {
-            let told = if goes_to_origin {
-                let old_holder = self.reference_at(&origin.singleton.address);
-                old_holder
-                    .ok_or("the node has shut down")?
-                    .tell(message)
-                    .await
-            } else {
-                self.tell(message).await
+            let old_holder = tokio::select! {
+                biased;
+                old_holder = self.until_only_origin_is_left(&origin) => Some(old_holder),
+                () = self.until_holder_or_shutdown() => None,
+            };
+            let told = match &old_holder {
+                Some(old_holder) => old_holder.tell(message).await,
+                None => self.tell(message).await,
             };
 
-            // A mailbox that refuses does not signal free capacity.
-            let Err(ClusterTellError::Local(TellError::Full(refused))) = told else {
-                return told.map_err(|error| error.to_string());
+            message = match told {
+                Ok(()) => return Ok(()),
+                // A mailbox that refuses does not signal free capacity.
+                Err(ClusterTellError::Local(TellError::Full(refused))) => {
+                    origin.refusals.notify_waiters();
+                    sleep(OFFER_INTERVAL).await;
+                    refused
+                }
+                // A later holder may still accept it.
+                Err(error) if old_holder.is_some() || is_without_receiver(&error) => {
+                    sleep(REDIAL_INTERVAL).await;
+                    error.into_message()
+                }
+                Err(error) => return Err(error.to_string()),
             };
-            message = refused;
-            origin.refusals.notify_waiters();
-            sleep(OFFER_INTERVAL).await;
         }
+    }
+
+    /// Unlike other calls, a buffered tell keeps waiting while the name has no candidate.
+    async fn until_holder_or_shutdown(self: &Arc<Self>) {
+        let deadline = Instant::now() + self.wait_time;
+        while let Err(NoHolder::Deserted) = self.wait_for_holder(deadline, Call::Tell).await {
+            sleep(REDIAL_INTERVAL).await;
+        }
+    }
+
+    /// Returns the old holder once it has no successor, provided that it still handles its backlog.
+    async fn until_only_origin_is_left(&self, origin: &Origin) -> ClusterRef<M> {
+        let address = &origin.singleton.address;
+        loop {
+            if self.is_deserted_after(origin)
+                && self.groups.is_member(RETIRING, address)
+                && !self.groups.is_stopped(address)
+                && let Some(old_holder) = self.reference_at(address)
+            {
+                return old_holder;
+            }
+            sleep(REDIAL_INTERVAL).await;
+        }
+    }
+
+    /// Returns whether this node steps down, and the name gets no holder after `origin`. A node stays
+    /// a candidate during its handover, but is not its own successor.
+    fn is_deserted_after(&self, origin: &Origin) -> bool {
+        let address = &origin.singleton.address;
+        let retiring = self
+            .groups
+            .is_member(RETIRING, address)
+            .then_some(&address.node);
+        self.cached().is_none() && self.groups.is_deserted(&self.name, retiring) == Some(true)
     }
 
     /// Keeps a call from overtaking the buffered tells of its caller.
@@ -133,27 +168,42 @@ impl<M: RemoteMessage> Named<M> {
     ) -> NoHolder {
         tokio::select! {
             biased;
-            () = self.until_overdue(own_deadline) => NoHolder::TimedOut,
+            reason = self.until_overdue(&buffer.origin, own_deadline) => reason,
             _ = until_diverted(&self.name, &self.name, call) => NoHolder::TooManyCalls,
             () = buffer.origin.refusals.notified(), if call == Call::Tell => NoHolder::TooManyCalls,
         }
     }
 
-    /// Resolves at the call's own deadline, or else once the name has lacked a holder for too long.
-    /// With a holder, the buffer waits for capacity, which has no time limit.
-    async fn until_overdue(&self, own_deadline: Option<Instant>) {
-        if let Some(deadline) = own_deadline {
-            return sleep_until(deadline).await;
-        }
-
+    /// Resolves at the call's own deadline, or else once the name has lacked a holder for too long, or
+    /// gets none. With a holder, the buffer waits for capacity, which has no time limit.
+    async fn until_overdue(&self, origin: &Origin, own_deadline: Option<Instant>) -> NoHolder {
         let mut had_holder_at = Instant::now();
         loop {
-            if self.cached().filter(needs_no_link).is_some() {
-                had_holder_at = Instant::now();
-            } else if had_holder_at.elapsed() >= self.wait_time {
-                return;
+            let now = Instant::now();
+            let has_holder = self.cached().filter(needs_no_link).is_some();
+            if has_holder {
+                had_holder_at = now;
+            } else if self.is_deserted_after(origin) {
+                return NoHolder::Deserted;
             }
-            sleep(REDIAL_INTERVAL).await;
+
+            let deadline = own_deadline.unwrap_or(had_holder_at + self.wait_time);
+            if now >= deadline && !has_holder {
+                return NoHolder::TimedOut;
+            }
+            if own_deadline.is_some_and(|deadline| now >= deadline) {
+                return NoHolder::Expired;
+            }
+
+            let next_check = now + REDIAL_INTERVAL;
+            sleep_until(own_deadline.map_or(next_check, |deadline| deadline.min(next_check))).await;
         }
     }
+}
+
+fn is_without_receiver<M>(error: &ClusterTellError<M>) -> bool {
+    matches!(
+        error,
+        ClusterTellError::Remote(RemoteTellError::NoReceiver { .. })
+    )
 }

@@ -37,7 +37,6 @@ use crate::{
         local::LocalAsks,
         watch::{Subject, Watch},
     },
-    membership::NodeId,
     remote::{OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError, repeatable::Repeatable},
 };
 
@@ -159,13 +158,15 @@ enum Waited<M> {
     Diverted(Arc<Buffer>),
 }
 
-/// The reason why a call got no holder.
+/// The reason why a call was not sent to a holder.
 #[derive(Clone, Copy)]
 enum NoHolder {
     TimedOut,
     /// This node stops, and no other one can become the holder.
     Deserted,
     TooManyCalls,
+    /// The deadline of an ask has passed behind the buffered tells of its caller.
+    Expired,
     ShutDown,
 }
 
@@ -454,9 +455,6 @@ impl<M: RemoteMessage> Named<M> {
                 biased;
                 found = self.await_search() => found.map(Waited::Holder),
                 origin = until_diverted(&self.name, &self.provider, call) => {
-                    if self.groups.is_deserted(&self.name, origin.retiring_node()) == Some(true) {
-                        return Err(NoHolder::Deserted);
-                    }
                     let buffer = self.groups.directory.buffers.open(&origin);
                     Ok(Waited::Diverted(buffer.expect("only an actor reports its wait")))
                 }
@@ -542,15 +540,15 @@ impl<M: RemoteMessage> Named<M> {
                 () = connect => {}
                 change = name.changed() => change.ok_or(NoHolder::ShutDown)?,
                 () = sleep(REDIAL_INTERVAL), if unconnected.is_some() => {}
-                () = self.until_deserted(None), if unconnected.is_none() => return Err(NoHolder::Deserted),
+                () = self.until_deserted(), if unconnected.is_none() => return Err(NoHolder::Deserted),
             }
         }
     }
 
     /// Resolves when the name gets no further holder. That depends on membership, so it is polled.
-    async fn until_deserted(&self, retiring: Option<&NodeId>) {
+    async fn until_deserted(&self) {
         loop {
-            match self.groups.is_deserted(&self.provider, retiring) {
+            match self.groups.is_deserted(&self.provider, None) {
                 Some(true) => return,
                 Some(false) => sleep(REDIAL_INTERVAL).await,
                 None => pending().await,
@@ -636,10 +634,12 @@ impl<M: RemoteMessage> Named<M> {
 
     fn tell_error(&self, reason: NoHolder, message: M) -> ClusterTellError<M> {
         ClusterTellError::Remote(match reason {
-            NoHolder::TimedOut | NoHolder::Deserted => RemoteTellError::NoReceiver {
-                message,
-                target: self.describe(),
-            },
+            NoHolder::TimedOut | NoHolder::Deserted | NoHolder::Expired => {
+                RemoteTellError::NoReceiver {
+                    message,
+                    target: self.describe(),
+                }
+            }
             NoHolder::TooManyCalls => RemoteTellError::Full(message),
             NoHolder::ShutDown => RemoteTellError::ShutDown(message),
         })
@@ -651,6 +651,7 @@ impl<M: RemoteMessage> Named<M> {
                 target: self.describe(),
             },
             NoHolder::TooManyCalls => AskError::Refused.into(),
+            NoHolder::Expired => AskError::Expired.into(),
             NoHolder::ShutDown => RemoteAskError::ShutDown,
         }
     }
