@@ -469,6 +469,19 @@ impl ClusterGroups {
         self.divert_while_nameless(name, Inspected::of(actor), self.address(actor));
     }
 
+    /// Announces that a singleton handles no further message, so that buffered tells wait for a later
+    /// holder. Its mailbox still accepts them while its `stopped` runs.
+    #[doc(hidden)]
+    pub fn announce_singleton_stop<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
+        let target = self.target_of(actor);
+        self.directory.with(|state| {
+            if state.replica.has_entries(&target) {
+                state.set_stopped(&target, true);
+            }
+        });
+        self.directory.wake.notify_one();
+    }
+
     /// Returns the target of the local singleton with this name, unless it is gone.
     pub(super) fn singleton_target(&self, name: &str) -> Option<String> {
         Some(self.directory.locked().singletons.get(name)?.target.clone())

@@ -328,6 +328,7 @@ impl NameHolder {
                 "the restart of the singleton's actor failed permanently, so this node ends its term"
             ),
         }
+        self.node.groups().announce_singleton_stop(&actor);
         Ok(())
     }
 

@@ -12,7 +12,7 @@ use treewarden_cluster::groups::ClusterGroups;
 use treewarden_cluster::remote::{LinkCount, RemoteAskError, RemoteMessage};
 use treewarden_placement::keyed::Keyed;
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::{Actor, AskError, Context, Failure, Mailbox, Overflow, Reply};
+use treewarden_runtime::{Actor, AskError, Context, ExitReason, Failure, Mailbox, Overflow, Reply};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
 
@@ -74,6 +74,8 @@ struct Log {
     /// The number of starts that ask the worker for a notice, and then fail.
     failing_starts: usize,
     starts_fail: bool,
+    /// How long the singleton's `stopped` takes.
+    stop_time: Duration,
     /// What the singleton does for its next notice.
     next_notice: Reaction,
     jobs: usize,
@@ -122,6 +124,13 @@ impl Actor for Member {
         self.log.locked().failing_starts -= 1;
         self.peer.ask(|done| Msg::Work(1, done)).await?;
         Err(Failure::msg("the start fails"))
+    }
+
+    async fn stopped(&mut self, _: &ExitReason, _: &mut Context<Self>) {
+        let stop_time = self.log.locked().stop_time;
+        if !stop_time.is_zero() {
+            sleep(stop_time).await;
+        }
     }
 
     async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
@@ -572,6 +581,29 @@ fn buffered_tells_outlast_the_stop_of_all_candidates() {
         scene.cluster.run_for(20 * SECOND);
         scene.assert_handled(1, 5);
     }
+}
+
+#[test]
+fn buffered_tells_do_not_go_to_an_old_holder_that_runs_its_stop() {
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST, 1]);
+    scene.log.locked().stop_time = 4 * SECOND;
+    scene.send_late_jobs(1, 5);
+    scene.cluster.on(FIRST, async |program| {
+        let tree = program.tree.clone();
+        tokio::spawn(async move {
+            tree.terminate_child("z").await.unwrap();
+            sleep(SECOND).await;
+            tree.restart_child("z").await.unwrap();
+        });
+    });
+
+    // The last successor withdraws after the old holder has handled its backlog.
+    scene.cluster.run_for(4 * SECOND);
+    assert_eq!(scene.log.locked().jobs, 1);
+    scene.terminate(1, "z");
+
+    scene.cluster.run_for(20 * SECOND);
+    scene.assert_handled(1, 5);
 }
 
 #[test]
