@@ -43,8 +43,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
-      # The scripts install Debian packages. The tests need Rust 1.95.
-      image: rust:1.95-bookworm
+      # The scripts install Debian packages.
+      image: rust:1.100-bookworm
       # Some tests create network namespaces, and some expect orphaned processes to be reaped.
       options: --privileged --init
     env:

@@ -149,7 +149,7 @@ impl tracing::Subscriber for FullDisk {
         let one_less = |left: u32| left.checked_sub(1);
         let panics = self
             .0
-            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, one_less);
+            .try_update(Ordering::SeqCst, Ordering::SeqCst, one_less);
         assert!(panics.is_err(), "no space left");
     }
     fn enter(&self, _: &tracing::span::Id) {}

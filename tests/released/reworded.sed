@@ -49,3 +49,6 @@ s/"a table of strings"/"a string"/
 
 # An exit during a stop now names the message that the actor was handling, as other exits do.
 s/\(slow was stopped, but exited abnormally: killed\)"/\1; it was handling busy"/
+
+# Cargo now stores a test three directories deeper.
+s/test\.ancestors()\.nth(2)/test.ancestors().nth(5)/

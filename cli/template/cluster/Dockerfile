@@ -1,4 +1,4 @@
-__dockerhead__FROM rust:1.95-slim-trixie AS build
+__dockerhead__FROM rust:1.100-slim-trixie AS build
 WORKDIR /src
 __dockercopy__COPY . .
 # The build cache is reused for the next image.

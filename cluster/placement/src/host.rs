@@ -270,9 +270,10 @@ async fn stop_items_when_lost(node: &Node, books: &Mutex<Books>) -> Infallible {
             books.lock().await.stop_items().await;
         }
         if has_stopped {
-            return std::future::pending().await;
+            break;
         }
     }
+    std::future::pending().await
 }
 
 /// Frees the host's name when dropped. A killed actor frees it later, possibly after the restart.

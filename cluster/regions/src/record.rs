@@ -37,7 +37,9 @@ impl Record {
     ) -> Result<Self, Failure> {
         let bytes = match nesting {
             Nesting::Limited => codec::to_vec(&(key, state))?.into(),
-            Nesting::Unlimited => postcard::to_allocvec(&(key, state))?.into(),
+            Nesting::Unlimited => postcard::to_vec(&(key, state))
+                .map_err(codec::Error::from)?
+                .into(),
         };
         Ok(Self {
             version: S::VERSION,
@@ -92,7 +94,7 @@ impl Record {
         let known = S::VERSION;
         let decode = || match nesting {
             Nesting::Limited => codec::take_from_bytes(fields),
-            Nesting::Unlimited => postcard::take_from_bytes(fields).map_err(codec::Error::Postcard),
+            Nesting::Unlimited => postcard::take_from_bytes(fields).map_err(codec::Error::from),
         };
         match version.cmp(&known) {
             Ordering::Less => S::upgrade(version, fields),

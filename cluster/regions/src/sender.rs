@@ -209,7 +209,7 @@ impl Sender {
 
 /// Returns `false` if the disk is full, which does not stop the sending.
 async fn save(journal: &Journal, progress: &Progress) -> Result<bool, Failure> {
-    let bytes = postcard::to_allocvec(progress)?;
+    let bytes = postcard::to_vec(progress)?;
     let state = NewEvent::new(PROGRESS_NAME, PROGRESS_VERSION, &bytes);
     match journal.put(Expected::Any, state).await {
         Ok(_) => Ok(true),

@@ -444,7 +444,7 @@ async fn stored_state_beyond_the_nesting_limit_stays_usable() {
     let store = Store::open(disk().storage()).await.unwrap();
     let mut deep = Chain::default();
     deep.grow(300);
-    let bytes = postcard::to_allocvec(&(1_u64, deep)).unwrap();
+    let bytes = postcard::to_vec(&(1_u64, deep)).unwrap();
     let events = [NewEvent::new("replicated-1", 1, &bytes)];
     store
         .journal("chains/1")

@@ -146,7 +146,7 @@ mod tests {
             ..Member::active(owner("a", 1))
         };
         let released: Released = (Some(member), 7);
-        let bytes = postcard::to_allocvec(&released).unwrap();
+        let bytes = postcard::to_vec(&released).unwrap();
         let (mut status, _) = take_from_bytes::<Status>(&bytes).unwrap();
         assert_eq!(status.version, 7);
         assert!(status.refused.is_none() && status.progress.is_none());
@@ -157,7 +157,7 @@ mod tests {
             unreachable: BTreeSet::from([owner("b", 1).node.name]),
             awaited: BTreeSet::from([Range(4)]),
         });
-        let bytes = postcard::to_allocvec(&status).unwrap();
+        let bytes = postcard::to_vec(&status).unwrap();
         assert_eq!(postcard::from_bytes::<Released>(&bytes).unwrap(), released);
         let (read, _) = take_from_bytes::<Status>(&bytes).unwrap();
         assert_eq!(

@@ -196,9 +196,9 @@ mod tests {
     #[test]
     fn sorted_maps_have_the_encoding_of_standard_maps() {
         let entries = [(300_u16, 1_u64), (2, 70_000), (9, 0)];
-        let released = postcard::to_allocvec(&BTreeMap::from(entries)).unwrap();
+        let released = postcard::to_vec(&BTreeMap::from(entries)).unwrap();
         let sorted = BTreeMap::from(entries);
-        assert_eq!(postcard::to_allocvec(&sorted).unwrap(), released);
+        assert_eq!(postcard::to_vec(&sorted).unwrap(), released);
         assert_eq!(postcard::from_bytes(&released), Ok(sorted));
     }
 
@@ -206,12 +206,12 @@ mod tests {
     fn a_greeting_is_compatible_with_earlier_releases() {
         type Released = (u64, String, Standing, BTreeSet<u16>);
         let released: Released = (7, "x".into(), Standing::Active, [3].into());
-        let bytes = postcard::to_allocvec(&released).unwrap();
+        let bytes = postcard::to_vec(&released).unwrap();
         let (mut greeting, _) = take_from_bytes::<Greeting>(&bytes).unwrap();
         assert!(!greeting.accepts_batches);
 
         greeting.accepts_batches = true;
-        let bytes = postcard::to_allocvec(&greeting).unwrap();
+        let bytes = postcard::to_vec(&greeting).unwrap();
         assert_eq!(take_from_bytes::<Released>(&bytes).unwrap().0, released);
         assert_eq!(take_from_bytes::<Greeting>(&bytes).unwrap().0, greeting);
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
+use treewarden_runtime::wire::codec;
 
 /// The newest format that this version reads.
 const VERSION: u32 = 2;
@@ -104,10 +105,10 @@ impl Assignment {
 
     pub(crate) fn encode(&self) -> Vec<u8> {
         let encoded = match self.count {
-            None => postcard::to_allocvec(&(1_u32, self)),
+            None => postcard::to_vec(&(1_u32, self)),
             Some(count) => {
                 let version: u32 = if count.is_configured { 1 } else { 2 };
-                postcard::to_allocvec(&(version, self, count.volumes))
+                postcard::to_vec(&(version, self, count.volumes))
             }
         };
         encoded.expect("it can be written")
@@ -127,7 +128,7 @@ impl Assignment {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, TableError> {
-        let unreadable = |error: postcard::Error| TableError::Unreadable(error.to_string());
+        let unreadable = |error| TableError::Unreadable(codec::describe(error));
         let (version, rest): (u32, _) = postcard::take_from_bytes(bytes).map_err(unreadable)?;
         if version > VERSION {
             return Err(TableError::Newer { found: version });

@@ -79,7 +79,7 @@ fn totals_are_exact_after_kills_during_commits_and_rollbacks() {
     for round in 0..=KILLS {
         let end = PURCHASES * (round + 1) / (KILLS + 1);
         thread::scope(|scope| {
-            let take = || next.fetch_update(Relaxed, Relaxed, |id| (id < end).then_some(id + 1));
+            let take = || next.try_update(Relaxed, Relaxed, |id| (id < end).then_some(id + 1));
             let ports = &ports;
             for _ in 0..CLIENTS {
                 scope.spawn(move || {

@@ -239,7 +239,7 @@ pub enum ProtocolError {
     /// A frame is longer than is allowed.
     TooLong(u32),
     /// A message cannot be encoded or decoded.
-    Malformed(postcard::Error),
+    Malformed(Box<dyn std::error::Error + Send + Sync>),
 }
 
 impl fmt::Display for ProtocolError {
@@ -247,7 +247,7 @@ impl fmt::Display for ProtocolError {
         match self {
             Self::Io(error) => write!(f, "the stream broke: {error}"),
             Self::TooLong(bytes) => write!(f, "a frame of {bytes} bytes is longer than is allowed"),
-            Self::Malformed(error) => write!(f, "a frame cannot be decoded: {error}"),
+            Self::Malformed(error) => write!(f, "a frame cannot be decoded: {error:?}"),
         }
     }
 }
@@ -256,7 +256,7 @@ impl std::error::Error for ProtocolError {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
             Self::Io(error) => Some(error),
-            Self::Malformed(error) => Some(error),
+            Self::Malformed(error) => Some(&**error),
             Self::TooLong(_) => None,
         }
     }
@@ -274,7 +274,7 @@ impl From<io::Error> for ProtocolError {
 ///
 /// Fails if the message is too long.
 pub fn encode<T: Serialize>(message: &T) -> Result<Vec<u8>, ProtocolError> {
-    let body = postcard::to_allocvec(message).map_err(ProtocolError::Malformed)?;
+    let body = postcard::to_vec(message).map_err(|error| ProtocolError::Malformed(error.into()))?;
     let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
     if length > FRAME_BYTES_MAX {
         return Err(ProtocolError::TooLong(length));
@@ -340,7 +340,7 @@ fn decode<T: DeserializeOwned>(length: u32, body: &[u8]) -> Result<T, ProtocolEr
     if body.len() != length as usize {
         return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
     }
-    postcard::from_bytes(body).map_err(ProtocolError::Malformed)
+    postcard::from_bytes(body).map_err(|error| ProtocolError::Malformed(error.into()))
 }
 
 #[cfg(test)]

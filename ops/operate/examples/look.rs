@@ -74,7 +74,7 @@ async fn main() -> Result<(), Failure> {
         tree.actor("sessions/session#7")?,
     ];
     // The synthetic load has latencies from 0.5 to 8 ms, and at least one error in 97 requests.
-    for number in 0_u64.. {
+    for number in 0..u64::MAX {
         let took = Duration::from_micros(500 + 37 * (number % 200));
         let outcome = match charge.try_tell(()) {
             Ok(()) if !number.is_multiple_of(97) => Outcome::Ok,

@@ -22,6 +22,7 @@ pub(crate) fn client(timeout: Duration, extra_roots: &[CertificateDer<'static>])
     let roots = webpki_root_certs::TLS_SERVER_ROOT_CERTS.iter();
     let roots = roots.chain(&system.certs).chain(extra_roots);
     let roots = roots.map(|root| Certificate::from_der(root).to_owned());
+    #[allow(deprecated, reason = "ring builds far faster than aws-lc")]
     let tls = TlsConfig::builder()
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
         .root_certs(RootCerts::Specific(Arc::new(roots.collect())));

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use tokio_rustls::rustls::client::ResolvesClientCert;
-use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -38,7 +38,7 @@ impl Identity<'_> {
     pub fn load(self) -> Result<Arc<dyn ResolvesClientCert>, String> {
         let chain = certificates(self.certificate)?;
         let key = private_key(self.key)?;
-        let key = ring::default_provider().key_provider.load_private_key(key);
+        let key = provider().key_provider.load_private_key(key);
         let certified = CertifiedKey::new(chain, key.map_err(|error| self.mismatch(&error))?);
         match certified.keys_match() {
             // rustls cannot parse X.509 version 1 certificates, which many servers accept.
@@ -75,10 +75,17 @@ pub fn client(
     })
 }
 
+/// Returns the cryptography provider. rustls deprecates it because it has no post-quantum algorithms.
+#[must_use]
+#[allow(deprecated, reason = "ring builds far faster than aws-lc")]
+pub fn provider() -> CryptoProvider {
+    ring::default_provider()
+}
+
 /// Returns a builder that does not depend on the process's default cryptography provider.
 #[must_use]
 pub fn client_builder() -> ConfigBuilder<ClientConfig, WantsVerifier> {
-    ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    ClientConfig::builder_with_provider(Arc::new(provider()))
         .with_safe_default_protocol_versions()
         .expect("ring supports the default TLS versions")
 }
@@ -91,7 +98,7 @@ pub fn client_builder() -> ConfigBuilder<ClientConfig, WantsVerifier> {
 pub fn server(identity: Identity<'_>) -> Result<ServerConfig, String> {
     let chain = certificates(identity.certificate)?;
     let key = private_key(identity.key)?;
-    ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    ServerConfig::builder_with_provider(Arc::new(provider()))
         .with_safe_default_protocol_versions()
         .expect("ring supports the default TLS versions")
         .with_no_client_auth()

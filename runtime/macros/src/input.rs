@@ -111,7 +111,7 @@ fn block(item: TokenStream) -> Result<ItemImpl> {
         Item::Impl(block) => block,
         other => return Err(Error::new_spanned(other, what)),
     };
-    if let Some((_, of, _)) = &block.trait_ {
+    if let Some((of, _)) = &block.trait_ {
         let what = format!("{what}, not on that of a trait: `impl Actor` is what it writes");
         return Err(Error::new_spanned(of, what));
     }

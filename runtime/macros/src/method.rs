@@ -3,8 +3,8 @@
 use proc_macro2::{Span, TokenStream};
 use quote::format_ident;
 use syn::{
-    Attribute, Error, FnArg, GenericParam, Ident, ImplItemFn, Meta, Pat, PatType, Path, Result,
-    ReturnType, Signature, Type, Visibility, spanned::Spanned,
+    Attribute, Error, FnArg, GenericParam, Ident, ImplItemFn, Meta, Pat, PatType, Path, Receiver,
+    ReceiverKind, Result, ReturnType, Safety, Signature, Type, Visibility, spanned::Spanned,
 };
 
 use crate::{
@@ -309,12 +309,37 @@ fn input(argument: &PatType, role: ReplyRole, actor: &Type, errors: &mut Errors)
     }
 }
 
+/// How a method borrows `self`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Borrow {
+    Shared,
+    Mutable,
+}
+
+impl Borrow {
+    /// Returns `None` unless the receiver is a reference. `self: &mut Self` counts as `&mut self`.
+    pub(crate) fn of(receiver: &Receiver) -> Option<Self> {
+        let mutability = match &receiver.kind {
+            ReceiverKind::Reference(_, _, mutability) => mutability,
+            ReceiverKind::Typed(_, ty) => match bare(ty) {
+                Type::Reference(this) if names_last(&this.elem, "Self") => &this.mutability,
+                _ => return None,
+            },
+            _ => return None,
+        };
+        match mutability {
+            Some(_) => Some(Self::Mutable),
+            None => Some(Self::Shared),
+        }
+    }
+}
+
 fn check_receiver(signature: &Signature, errors: &mut Errors) {
     let lent = "a message is handled by the actor where it is: take `&mut self` or `&self`";
     match signature.receiver() {
         None => errors.at(&signature.ident, lent),
         Some(receiver) => {
-            if !behind_reference(&receiver.ty).is_some_and(|ty| names_last(ty, "Self")) {
+            if Borrow::of(receiver).is_none() {
                 errors.at(receiver, lent);
             }
         }
@@ -342,7 +367,7 @@ fn check_signature(method: &ImplItemFn, errors: &mut Errors) {
         );
     }
 
-    if let Some(unsafety) = &signature.unsafety {
+    if let Safety::Unsafe(unsafety) = &signature.safety {
         errors.at(
             unsafety,
             "anyone can send a message, so its method cannot be `unsafe`",

@@ -6,7 +6,7 @@ use std::mem;
 use proc_macro2::{TokenStream, TokenTree};
 use syn::{
     AssocType, Expr, ExprPath, GenericArgument, GenericParam, Generics, Ident, Lifetime, Macro,
-    Path, PathArguments, PredicateType, QSelf, ReturnType, TraitBound, Type, TypeBareFn,
+    Path, PathArguments, PredicateType, QSelf, ReturnType, TraitBound, Type, TypeFnPtr,
     TypeImplTrait, TypeInfer, TypeParam, TypeParamBound, TypePath, TypeReference, WherePredicate,
     punctuated::Punctuated,
     visit::{self, Visit},
@@ -166,7 +166,7 @@ impl<'ast> Visit<'ast> for Owned<'_> {
     }
 
     // References in `fn(&str)` and `Fn(&str)` are borrowed only during a call.
-    fn visit_type_bare_fn(&mut self, _: &'ast TypeBareFn) {}
+    fn visit_type_fn_ptr(&mut self, _: &'ast TypeFnPtr) {}
 
     fn visit_parenthesized_generic_arguments(
         &mut self,
@@ -189,7 +189,9 @@ struct WithoutSelf<'a> {
 
 impl VisitMut for WithoutSelf<'_> {
     fn visit_type_mut(&mut self, ty: &mut Type) {
-        if let Type::Path(TypePath { qself: None, path }) = ty
+        if let Type::Path(TypePath {
+            qself: None, path, ..
+        }) = ty
             && path.segments.first().is_some_and(|s| s.ident == "Self")
         {
             if path.segments.len() == 1 {

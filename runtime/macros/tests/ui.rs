@@ -13,7 +13,7 @@ fn macro_errors_point_to_the_users_line_and_suggest_a_fix() {
 fn compiler_errors_point_to_the_users_line() {
     let compiler = std::env::var_os("RUSTC").unwrap_or("rustc".into());
     let version = Command::new(compiler).arg("--version").output().unwrap();
-    if version.stdout.starts_with(b"rustc 1.95.") {
+    if version.stdout.starts_with(b"rustc 1.100.") {
         trybuild::TestCases::new().compile_fail("tests/ui/compiler/*.rs");
     }
 }

@@ -121,7 +121,7 @@ async fn setter() {
         killed::say(name);
     };
     set(format!("{run} later"), HOUR).await;
-    for number in 0_u32.. {
+    for number in 0..u32::MAX {
         // Stay below the limit of 1000 timers.
         while pending(&alarm).await > 500 {
             sleep(Duration::from_millis(1)).await;

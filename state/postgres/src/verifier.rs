@@ -16,7 +16,7 @@ use tokio_rustls::rustls::client::danger::{
     HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
 };
 use tokio_rustls::rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use tokio_rustls::rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
+use tokio_rustls::rustls::crypto::{self, WebPkiSupportedAlgorithms};
 use tokio_rustls::rustls::pki_types::{
     CertificateDer, ServerName, SignatureVerificationAlgorithm, SubjectPublicKeyInfoDer, UnixTime,
 };
@@ -60,7 +60,7 @@ impl Verifier {
             check,
             trusted,
             system,
-            algorithms: ring::default_provider().signature_verification_algorithms,
+            algorithms: treewarden_base::tls::provider().signature_verification_algorithms,
         }
     }
 
@@ -81,13 +81,13 @@ impl Verifier {
         // in the file, and a certificate of version 1.
         if let Err(error) = chain {
             let certificate = parse(der)?;
-            let tbs = &certificate.tbs_certificate;
-            let is_self_issued = tbs.subject == tbs.issuer;
+            let tbs = certificate.tbs_certificate();
+            let is_self_issued = tbs.subject() == tbs.issuer();
             let is_pinned = is_self_issued && self.trusted.iter().any(|trusted| trusted == der);
 
             // Version 1 has no extensions. A certificate that has some anyway is not exempted,
             // because they would go unchecked.
-            let is_version_1 = tbs.version == Version::V1 && tbs.extensions.is_none();
+            let is_version_1 = tbs.version() == Version::V1 && tbs.extensions().is_none();
             let is_trusted = is_pinned || is_version_1 && self.has_issuer_of(&certificate);
             if !is_trusted {
                 // rustls would complain about the certificate's form, which is not the cause.
@@ -132,11 +132,11 @@ impl Verifier {
 
     /// Returns whether a certificate in the file has signed `certificate`.
     fn has_issuer_of(&self, certificate: &Certificate) -> bool {
-        let tbs = &certificate.tbs_certificate;
+        let tbs = certificate.tbs_certificate();
         let (Ok(message), Ok(algorithm), Some(signature)) = (
             tbs.to_der(),
-            tbs.signature.to_der(),
-            certificate.signature.as_bytes(),
+            tbs.signature().to_der(),
+            certificate.signature().as_bytes(),
         ) else {
             return false;
         };
@@ -150,7 +150,7 @@ impl Verifier {
             .iter()
             .filter_map(|trusted| parse(trusted).ok());
         issuers.any(|issuer| {
-            issuer.tbs_certificate.subject == tbs.issuer
+            issuer.tbs_certificate().subject() == tbs.issuer()
                 && !has_name_constraints(&issuer)
                 && is_signed_by(&issuer, &algorithms, &message, signature)
         })
@@ -229,7 +229,7 @@ fn verify_name(der: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), Er
 }
 
 fn check_validity(certificate: &Certificate, now: UnixTime) -> Result<(), CertificateError> {
-    let validity = &certificate.tbs_certificate.validity;
+    let validity = certificate.tbs_certificate().validity();
     match now.as_secs() {
         now if now < validity.not_before.to_unix_duration().as_secs() => {
             Err(CertificateError::NotValidYet)
@@ -242,7 +242,7 @@ fn check_validity(certificate: &Certificate, now: UnixTime) -> Result<(), Certif
 }
 
 fn public_key(certificate: &Certificate) -> Option<SubjectPublicKeyInfoDer<'static>> {
-    let key = &certificate.tbs_certificate.subject_public_key_info;
+    let key = certificate.tbs_certificate().subject_public_key_info();
     key.to_der().ok().map(Into::into)
 }
 
@@ -261,15 +261,17 @@ fn is_signed_by(
 }
 
 fn has_name_constraints(certificate: &Certificate) -> bool {
-    let constraints = certificate.tbs_certificate.get::<NameConstraints>();
+    let constraints = certificate
+        .tbs_certificate()
+        .get_extension::<NameConstraints>();
     !matches!(constraints, Ok(None))
 }
 
 /// Applies libpq's additional rules: an IP address can be written as a DNS name, and the common
 /// name counts if there is no alternative name of the host's type.
 fn has_legacy_name(certificate: &Certificate, host: &str) -> bool {
-    let tbs = &certificate.tbs_certificate;
-    let Ok(extension) = tbs.get::<SubjectAltName>() else {
+    let tbs = certificate.tbs_certificate();
+    let Ok(extension) = tbs.get_extension::<SubjectAltName>() else {
         return false;
     };
     let alternatives = extension.map(|(_, names)| names.0).unwrap_or_default();
@@ -283,7 +285,7 @@ fn has_legacy_name(certificate: &Certificate, host: &str) -> bool {
             _ => {}
         }
     }
-    let mut attributes = tbs.subject.0.iter().flat_map(|part| part.0.iter());
+    let mut attributes = tbs.subject().iter();
     let common_name = attributes.find(|attribute| attribute.oid == COMMON_NAME);
     let common_name =
         common_name.and_then(|attribute| str::from_utf8(attribute.value.value()).ok());

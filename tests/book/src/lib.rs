@@ -1,10 +1,13 @@
 //! Runs the Rust blocks of the book as doctests: `cargo test -p treewarden-book`.
 //!
 //! Rustdoc merges all blocks into one test program. `CONTRIBUTING.md` explains how to write them.
-#![cfg(doctest)]
+
+// Only the blocks use these crates, so Cargo would report them as unused.
+use {tonic_health as _, treewarden as _};
 
 macro_rules! pages {
     ($($name:ident: $path:literal,)*) => {$(
+        #[cfg(doctest)]
         #[doc = include_str!(concat!("../../../docs/", $path))]
         mod $name {}
     )*};

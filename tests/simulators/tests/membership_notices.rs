@@ -142,8 +142,8 @@ fn flood(nodes: usize, seed: u64) -> Flood {
         deaf.filter(|(node, heard)| node != origin && !heard.contains(&notice))
             .count()
     };
-    for node in 0..8 {
-        let machine = world.processes[node].alive().expect("it runs");
+    for (node, process) in world.processes[..8].iter().enumerate() {
+        let machine = process.alive().expect("it runs");
         assert_eq!(machine.notices_waiting().0, 0, "seed {seed}: n{node}");
     }
     let flood = Flood {

@@ -12,7 +12,11 @@
 #[track_caller]
 pub fn built(program: &str) -> String {
     let test = std::env::current_exe().expect("failed to find the test binary");
-    let directory = test.ancestors().nth(2).expect("tests are stored in `deps`");
+    // Cargo stores a test in `PROFILE/build/PACKAGE/HASH/out`.
+    let directory = test
+        .ancestors()
+        .nth(5)
+        .expect("the test was built by Cargo");
     let path = directory.join(format!("{program}{}", std::env::consts::EXE_SUFFIX));
     let shown = path.display();
     assert!(

@@ -220,7 +220,7 @@ impl Load {
                         .entry(proxy)
                         .or_default()
                         .insert(process);
-                    kept = Some(stream).filter(|_| keeps && !head.contains("connection: close"));
+                    kept = (keeps && !head.contains("connection: close")).then_some(stream);
                 }
                 wrong => {
                     let wrong = wrong.map(|((head, _), _)| head);

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use tokio::sync::{oneshot, watch};
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::wire::codec;
 
 use super::Timing;
 use super::timers::LeaseTimers;
@@ -177,16 +178,16 @@ impl Image {
         }
     }
 
-    pub(crate) fn to_bytes(&self) -> Result<Vec<u8>, postcard::Error> {
-        postcard::to_extend(&(VERSION, self), Vec::new())
+    pub(crate) fn to_bytes(&self) -> Result<Vec<u8>, codec::Error> {
+        Ok(postcard::to_vec(&(VERSION, self))?)
     }
 
     /// Decodes and validates a snapshot.
     pub(crate) fn from_bytes(bytes: &[u8]) -> Result<Self, String> {
         let read = postcard::take_from_bytes::<u32>(bytes);
-        match read.map_err(|error| error.to_string())? {
+        match read.map_err(codec::describe)? {
             (VERSION, rest) => {
-                let image: Self = postcard::from_bytes(rest).map_err(|error| error.to_string())?;
+                let image: Self = postcard::from_bytes(rest).map_err(codec::describe)?;
                 image.membership.1.check()?;
                 Ok(image)
             }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::wire::codec;
 
 use super::applied::Clock;
 use super::contacts::Contacts;
@@ -45,7 +46,7 @@ impl Links {
         let request = raft::encode(&(envelope, call));
         let answer = self.peers.call(VoterId(to), request, limit).await?;
         let reply = postcard::from_bytes(&answer);
-        let reply = reply.map_err(|error| PeerError::Unreachable(error.to_string()))?;
+        let reply = reply.map_err(|error| PeerError::Unreachable(codec::describe(error)))?;
         if let Reply::Refused(why) = reply {
             let mut refusals = self.refusals.locked();
             if refusals.get(&to) != Some(&why) {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use openraft::AsyncRuntime;
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::wire::codec;
 
 use super::VoterId;
 use super::applied::Image;
@@ -49,7 +50,7 @@ impl<R: AsyncRuntime> Parts<R> {
         if self.is_stopped() {
             return Err(self.stopped().to_string());
         }
-        let call = postcard::from_bytes(rest).map_err(|error| error.to_string())?;
+        let call = postcard::from_bytes(rest).map_err(codec::describe)?;
         match (self.links.store(), envelope.store) {
             (Some(mine), Some(theirs)) if mine != theirs => {
                 return Err(format!(

@@ -1,6 +1,7 @@
 //! The wire format between voters. New variants go at the end.
 
 use serde::{Deserialize, Serialize};
+use treewarden_runtime::wire::codec;
 
 use crate::raft::{Append, Ballot, Position, Transfer, Vote, Voted};
 use crate::state::Command;
@@ -52,7 +53,7 @@ crate::impl_raft_conversions!(Call, Reply);
 
 pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
     let (envelope, rest): (Envelope, _) =
-        postcard::take_from_bytes(bytes).map_err(|error| error.to_string())?;
+        postcard::take_from_bytes(bytes).map_err(codec::describe)?;
     if envelope.version <= VERSION {
         Ok((envelope, rest))
     } else {

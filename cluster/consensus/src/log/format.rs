@@ -13,6 +13,7 @@
 //! list of [`Change`]s in all others.
 
 use serde::{Deserialize, Serialize};
+use treewarden_runtime::wire::codec;
 
 use super::{Change, DurableState};
 
@@ -44,16 +45,15 @@ pub(super) fn write_frame(
     number: u64,
     synced: u64,
     to: &mut Vec<u8>,
-    content: impl FnOnce(Vec<u8>) -> postcard::Result<Vec<u8>>,
-) -> postcard::Result<()> {
+    content: impl FnOnce(&mut Vec<u8>) -> Result<(), codec::Error>,
+) -> Result<(), codec::Error> {
     let start = to.len();
     to.extend_from_slice(MAGIC);
     to.extend_from_slice(&[0; 8]);
     to.extend_from_slice(&number.to_le_bytes());
     to.extend_from_slice(&synced.to_le_bytes());
-    *to = content(std::mem::take(to))?;
-    let length = u32::try_from(to.len() - start - HEADER)
-        .map_err(|_| postcard::Error::SerializeBufferFull)?;
+    content(to)?;
+    let length = u32::try_from(to.len() - start - HEADER).map_err(|_| codec::Error::OutputFull)?;
     to[start + 8..start + 12].copy_from_slice(&length.to_le_bytes());
     let checksum = crc32c::crc32c(&to[start + 8..]);
     to[start + 4..start + 8].copy_from_slice(&checksum.to_le_bytes());
@@ -112,7 +112,7 @@ fn find(bytes: &[u8]) -> Option<usize> {
 }
 
 /// Decodes the changes in a frame.
-pub(super) fn changes(content: &[u8]) -> postcard::Result<Vec<Change>> {
+pub(super) fn changes(content: &[u8]) -> Result<Vec<Change>, codec::Error> {
     let mut changes = Vec::new();
     let mut rest = content;
     while !rest.is_empty() {

@@ -191,9 +191,10 @@ impl Journal {
         self.rotate_if_due()?;
         self.buffer.clear();
         format::write_frame(self.frame, self.synced, &mut self.buffer, |buffer| {
-            changes
-                .iter()
-                .try_fold(buffer, |buffer, change| postcard::to_extend(change, buffer))
+            for change in changes {
+                postcard::to_extend(change, buffer)?;
+            }
+            Ok(())
         })
         .map_err(|error| self.unwritable(&error))?;
         self.append()?;
@@ -215,7 +216,7 @@ impl Journal {
     /// is not mistaken for a torn write. It needs no sync itself.
     pub(crate) fn prove(&mut self) -> Result<(), StorageError> {
         self.buffer.clear();
-        format::write_frame(self.frame, self.synced, &mut self.buffer, Ok)
+        format::write_frame(self.frame, self.synced, &mut self.buffer, |_| Ok(()))
             .map_err(|error| self.unwritable(&error))?;
         self.append()?;
         self.frame += 1;
@@ -260,7 +261,7 @@ impl Journal {
         };
         let mut buffer = Vec::new();
         format::write_frame(self.frame, self.synced, &mut buffer, |buffer| {
-            postcard::to_extend(&head, buffer)
+            Ok(postcard::to_extend(&head, buffer)?)
         })
         .map_err(|error| self.unwritable(&error))?;
 

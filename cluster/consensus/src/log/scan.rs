@@ -8,6 +8,7 @@
 use std::fmt;
 
 use treewarden_persistence::storage::{DurableEnd, Epoch, FileName, Reader, Storage, StorageError};
+use treewarden_runtime::wire::codec;
 
 use super::format::{self, Head, VERSION};
 use super::{DurableState, OpenError};
@@ -106,7 +107,7 @@ impl Scan {
         } = match postcard::from_bytes(first.content) {
             Ok(head) => head,
             Err(error) => {
-                note_damage(0, &error);
+                note_damage(0, &codec::Error::from(error));
                 return Ok(None);
             }
         };

@@ -306,7 +306,8 @@ fn foreign_and_newer_files_are_rejected_unchanged() {
 
     let mut later = Vec::new();
     format::write_frame(1, 0, &mut later, |buffer| {
-        postcard::to_extend(&(format::VERSION + 1, "whatever"), buffer)
+        let head = (format::VERSION + 1, "whatever");
+        Ok(postcard::to_extend(&head, buffer)?)
     })
     .unwrap();
     let (file, _) = before.into_iter().next().unwrap();

@@ -136,8 +136,8 @@ pub trait Transport: Send + Sync + 'static {
 /// Encodes a request, a response or a log record.
 pub fn encode<T: Serialize>(message: &T) -> Vec<u8> {
     // Measuring first is cheaper than growing the buffer.
-    postcard::serialize_with_flavor(message, postcard::ser_flavors::Size::default())
-        .and_then(|size| postcard::to_extend(message, Vec::with_capacity(size)))
+    postcard::serialized_size(message)
+        .and_then(|size| postcard::serialize_with_flavor(message, Vec::with_capacity(size)))
         .expect("Raft messages can be encoded")
 }
 

@@ -42,8 +42,8 @@ impl Key {
         }
         let digit = |byte: u8| char::from(byte).to_digit(16).ok_or(KeyError::Digit);
         let mut bytes = [0; 32];
-        for (byte, pair) in bytes.iter_mut().zip(digits.chunks_exact(2)) {
-            *byte = (digit(pair[0])? << 4 | digit(pair[1])?) as u8;
+        for (byte, &[high, low]) in bytes.iter_mut().zip(digits.as_chunks().0) {
+            *byte = (digit(high)? << 4 | digit(low)?) as u8;
         }
         Ok(Self::from_bytes(bytes))
     }

@@ -168,7 +168,7 @@ fn standing(is_reachable: bool) -> Standing {
 }
 
 fn encoded(gossip: &Gossip) -> Vec<u8> {
-    postcard::to_allocvec(gossip).expect("gossip is plain data")
+    postcard::to_vec(gossip).expect("gossip is plain data")
 }
 
 struct FuzzRun<'d> {

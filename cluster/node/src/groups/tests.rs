@@ -279,8 +279,8 @@ fn without_loss_a_change_is_everywhere_after_one_message() {
     for _ in 0..5 {
         world.step();
     }
-    for me in 0..5 {
-        assert_eq!(world.nodes[me].group("g").len(), 1, "node {me}");
+    for (me, node) in world.nodes[..5].iter().enumerate() {
+        assert_eq!(node.group("g").len(), 1, "node {me}");
     }
 }
 
@@ -325,12 +325,8 @@ fn older_name_claim_wins_and_the_loser_is_notified() {
         node: id(1),
         target: "~2".into(),
     };
-    for me in 0..3 {
-        assert_eq!(
-            world.nodes[me].name("name").unwrap().address,
-            holder,
-            "node {me}"
-        );
+    for (me, node) in world.nodes[..3].iter().enumerate() {
+        assert_eq!(node.name("name").unwrap().address, holder, "node {me}");
     }
     assert_eq!(world.lost_names, 1);
 }

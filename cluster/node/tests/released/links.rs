@@ -165,7 +165,7 @@ async fn released_node_can_tell_ask_and_monitor_a_current_node() {
 
     let mut a = Peer::new(TcpStream::connect(b.local_addr()).await.unwrap());
     a.say(&Frame::Hello(hello())).await;
-    let said = postcard::to_allocvec(&hello()).unwrap();
+    let said = postcard::to_vec(&hello()).unwrap();
     let (body, theirs) = a
         .hear(|frame| match frame {
             Frame::Welcome { body, proof } => Some((body.to_vec(), proof.to_vec())),
@@ -254,7 +254,7 @@ async fn current_node_sends_only_known_frames_to_a_released_node() {
                     (hello.protocol_min..=hello.protocol_max).contains(&2),
                     "{hello:?}"
                 );
-                Some(postcard::to_allocvec(hello).unwrap())
+                Some(postcard::to_vec(hello).unwrap())
             }
             _ => None,
         })
@@ -264,7 +264,7 @@ async fn current_node_sends_only_known_frames_to_a_released_node() {
         message_bytes_max: 64 << 20,
         challenge: [8; 32],
     };
-    let body = postcard::to_allocvec(&welcome).unwrap();
+    let body = postcard::to_vec(&welcome).unwrap();
     let mine = proof("acceptor", &said, &body);
     a.say(&Frame::Welcome {
         body: &body,

@@ -36,7 +36,9 @@ pub(super) async fn run(settings: &Settings) {
     });
 
     let mut failed_checks = [0; BUCKETS];
-    for check in 1_u64.. {
+    let mut check = 0_u64;
+    loop {
+        check += 1;
         sleep(CHECK_INTERVAL).await;
         let cause = check_buckets(settings, &mut failed_checks);
         let before = std::mem::replace(&mut *reported.locked(), cause.clone());

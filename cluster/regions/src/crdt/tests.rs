@@ -45,7 +45,7 @@ fn removed_items_leave_no_tombstones() {
         set.insert(EU, item);
         set.remove(&item);
     }
-    assert!(postcard::to_allocvec(&set).unwrap().len() < 8);
+    assert!(postcard::to_vec(&set).unwrap().len() < 8);
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn encoding_of_format_1_is_stable() {
         &[1, 8, 1, 1, 2, 1, 2, 1],
         &[1, 9, 1, 1, 2, 10, 1, 2, 1],
     ];
-    assert_eq!(postcard::to_allocvec(&all).unwrap(), bytes.concat());
+    assert_eq!(postcard::to_vec(&all).unwrap(), bytes.concat());
     assert_eq!(postcard::from_bytes(&bytes.concat()), Ok(all));
 }
 

@@ -3,9 +3,10 @@
 pub(crate) mod reply_list;
 pub(crate) mod shared_bytes;
 
-use std::{cell::Cell, io};
+use std::{cell::Cell, convert::Infallible, io};
 
 use bytes::Bytes;
+use postcard::ser_flavors::{BufferFull, Flavor};
 use serde::{Serialize, de::DeserializeOwned};
 use treewarden_runtime::wire::codec;
 
@@ -167,7 +168,7 @@ impl Payload {
     #[inline]
     pub fn postcard(&mut self, value: &impl Serialize) -> Result<(), CodecError> {
         codec::to_flavor(value, Appending(self)).map_err(|error| match error {
-            codec::Error::Postcard(postcard::Error::SerializeBufferFull) => CodecError::TooLarge {
+            codec::Error::OutputFull => CodecError::TooLarge {
                 bytes_max: self.bytes_max,
             },
             error => CodecError::Failed(error.to_string()),
@@ -304,27 +305,29 @@ pub enum CodecError {
 
 struct Appending<'p>(&'p mut Payload);
 
-impl postcard::ser_flavors::Flavor for Appending<'_> {
+impl Flavor for Appending<'_> {
     type Output = ();
+    type PushError = BufferFull;
+    type FinalizeError = Infallible;
 
     #[inline]
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+    fn try_push(&mut self, byte: u8) -> Result<(), BufferFull> {
         let extended = self.0.extend(&[byte]);
-        extended.map_err(|_| postcard::Error::SerializeBufferFull)
+        extended.map_err(|_| BufferFull)
     }
 
     #[inline(always)]
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+    fn try_extend(&mut self, bytes: &[u8]) -> Result<(), BufferFull> {
         let extended = match *bytes {
             // Most numbers and lengths are one byte. This case avoids a `memcpy` call.
             [byte] => self.0.extend(&[byte]),
             _ if bytes.len() < UNCOPIED_BYTES => self.0.extend(bytes),
             _ => self.0.extend_long(bytes),
         };
-        extended.map_err(|_| postcard::Error::SerializeBufferFull)
+        extended.map_err(|_| BufferFull)
     }
 
-    fn finalize(self) -> postcard::Result<()> {
+    fn finalize(self) -> Result<(), Infallible> {
         Ok(())
     }
 }
@@ -332,7 +335,7 @@ impl postcard::ser_flavors::Flavor for Appending<'_> {
 impl io::Write for Appending<'_> {
     #[inline(always)]
     fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
-        let extended = postcard::ser_flavors::Flavor::try_extend(self, bytes);
+        let extended = Flavor::try_extend(self, bytes);
         extended.map_err(|_| io::ErrorKind::FileTooLarge.into())
     }
 

@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn only_large_values_share_the_read_buffer() {
-        let wire = Bytes::from(postcard::to_allocvec(&(1, vec![7_u8; UNCOPIED_BYTES])).unwrap());
+        let wire = Bytes::from(postcard::to_vec(&(1, vec![7_u8; UNCOPIED_BYTES])).unwrap());
         let arrived = |all: &Bytes, part: &[u8]| {
             let (_, bytes): (i32, SharedBytes) =
                 decoding(all.clone(), || postcard::from_bytes(part)).unwrap();
@@ -165,7 +165,7 @@ mod tests {
         let longer = Bytes::from(longer);
         assert!(!arrived(&longer, &longer[..wire.len()]), "a third of it");
 
-        let short = Bytes::from(postcard::to_allocvec(&vec![7_u8; 100]).unwrap());
+        let short = Bytes::from(postcard::to_vec(&vec![7_u8; 100]).unwrap());
         let bytes: SharedBytes = decoding(short.clone(), || postcard::from_bytes(&short)).unwrap();
         assert!(!short.as_ptr_range().contains(&bytes.as_ptr()));
         let (_, outside): (i32, SharedBytes) = postcard::from_bytes(&wire).unwrap();
@@ -180,7 +180,7 @@ mod tests {
         }
         let holder: Holder = toml::from_str("bytes = [1, 2, 3]").unwrap();
         assert_eq!(holder.bytes, vec![1, 2, 3].into());
-        let written = postcard::to_allocvec(&holder.bytes).unwrap();
+        let written = postcard::to_vec(&holder.bytes).unwrap();
         assert_eq!(written, [3, 1, 2, 3]);
     }
 }

@@ -316,7 +316,7 @@ fn speaks_for(identity: Option<&Identity>, cluster: &str, node: &str) -> Result<
 }
 
 fn encoded(value: &impl serde::Serialize) -> Vec<u8> {
-    postcard::to_allocvec(value).expect("handshakes are plain data")
+    postcard::to_vec(value).expect("handshakes are plain data")
 }
 
 /// Sends a refusal on a best-effort basis, and returns the corresponding error.

@@ -302,7 +302,7 @@ mod tests {
         let mut payload = Payload::new(3 * UNCOPIED_BYTES);
         let message = (1_u8, first.clone(), short, second.clone(), "end");
         payload.postcard(&message).unwrap();
-        let expected = postcard::to_allocvec(&message).unwrap();
+        let expected = postcard::to_vec(&message).unwrap();
         let encoded = payload.take_encoded().unwrap();
         assert_eq!(encoded.len(), expected.len());
         let mut batch = Batch::default();

@@ -19,7 +19,7 @@ pub fn encode(out: &mut Vec<u8>, frame: &Frame<'_>) {
     let begin = out.len();
     out.extend_from_slice(&[0; LENGTH_BYTES]);
     out.push(FRAMING);
-    postcard::serialize_with_flavor(frame, Appending(out))
+    postcard::serialize_with_flavor(frame, &mut *out)
         .expect("frames are plain data, and a vector takes any number of bytes");
     let length = u32::try_from(out.len() - begin - LENGTH_BYTES)
         .expect("payloads are bounded before they are framed");
@@ -92,26 +92,5 @@ pub(super) fn decode(bytes: &[u8]) -> Result<Frame<'_>, FrameError> {
     match postcard::take_from_bytes(body) {
         Ok((frame, [])) => Ok(frame),
         Ok(_) | Err(_) => Err(FrameError::Malformed { kind }),
-    }
-}
-
-/// Appends to a vector.
-struct Appending<'a>(&'a mut Vec<u8>);
-
-impl postcard::ser_flavors::Flavor for Appending<'_> {
-    type Output = ();
-
-    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
-        self.0.push(byte);
-        Ok(())
-    }
-
-    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
-        self.0.extend_from_slice(bytes);
-        Ok(())
-    }
-
-    fn finalize(self) -> postcard::Result<()> {
-        Ok(())
     }
 }

@@ -110,6 +110,7 @@ pub(super) fn start_of(certificate: &CertificateDer<'_>) -> Option<Duration> {
 /// The verifier checks the dates first, and its error contains the one that is violated.
 fn refusal_at(certificate: &CertificateDer<'_>, time: Duration) -> Option<Error> {
     let no_roots = Arc::new(RootCertStore::empty());
+    #[allow(deprecated, reason = "ring builds far faster than aws-lc")]
     let verifier = AnyNodeOfTheCluster::new(no_roots, Arc::new(ring::default_provider()));
     verifier
         .verify(certificate, &[], UnixTime::since_unix_epoch(time))

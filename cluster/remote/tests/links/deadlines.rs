@@ -117,6 +117,7 @@ impl Congested {
 /// A waker that lets the nodes and the clock run when its last clone is dropped.
 struct Preemption(Arc<Congested>);
 
+#[allow(clippy::manual_noop_waker, reason = "its drop matters")]
 impl Wake for Preemption {
     fn wake(self: Arc<Self>) {}
 }

@@ -143,7 +143,7 @@ impl Catalog {
             };
             // The first write wins. Either way, the next round reads the recorded origin. With
             // `None`, the write succeeds only if the key does not exist.
-            match key.write(postcard::to_allocvec(&proposed?)?, None).await {
+            match key.write(postcard::to_vec(&proposed?)?, None).await {
                 Ok(_) | Err(AuthorityError::Conflict) => {}
                 Err(error) => return Err(error.into()),
             }

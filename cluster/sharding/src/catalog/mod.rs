@@ -147,7 +147,7 @@ impl Catalog {
             let Some(new) = change(old.entry) else {
                 return Ok(old);
             };
-            let bytes = postcard::to_allocvec(&new).expect("encoding into memory cannot fail");
+            let bytes = postcard::to_vec(&new).expect("encoding into memory cannot fail");
             match key.write(bytes, old.revision).await {
                 // The entry has changed since the read, so `change` must see the new one.
                 Err(AuthorityError::Conflict) => {}

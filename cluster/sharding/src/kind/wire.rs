@@ -337,7 +337,7 @@ mod tests {
     #[test]
     fn another_version_is_decoded_only_with_a_matching_shape() {
         let decodes = |head: HeadRef<'_, u64>| {
-            let bytes = postcard::to_allocvec(&(head, "text")).unwrap();
+            let bytes = postcard::to_vec(&(head, "text")).unwrap();
             Foreign::<IngressMsg<u64, Text>>::decode(&bytes).is_ok()
         };
         let seen = 0;

@@ -86,7 +86,7 @@ impl Expiry {
         let deadline = deadline(left);
         let renew = |old| (old != EXPIRED).then_some(deadline);
         self.deadline
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, renew)
+            .try_update(Ordering::AcqRel, Ordering::Acquire, renew)
             .is_ok()
             && self.is_valid()
     }
@@ -98,7 +98,7 @@ impl Session for Expiry {
         let now = nanoseconds(unbroken());
         let expire = |deadline| (deadline <= now).then_some(EXPIRED);
         self.deadline
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, expire)
+            .try_update(Ordering::AcqRel, Ordering::Acquire, expire)
             .is_err()
     }
 

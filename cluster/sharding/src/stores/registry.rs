@@ -57,7 +57,7 @@ impl Marker {
     /// A store on a full disk must still open for reading, so a failure is left to the next owner.
     pub(super) async fn write(&self, store: &Store) {
         let journal = store.journal(MARKER_JOURNAL);
-        let payload = postcard::to_allocvec(self).expect("encoding into memory cannot fail");
+        let payload = postcard::to_vec(self).expect("encoding into memory cannot fail");
         let state = NewEvent::new(MARKER_NAME, MARKER_VERSION, &payload);
         if let Err(error) = journal.put(Expected::Any, state).await {
             tracing::debug!(%error, "failed to record the entity types of a store");
@@ -218,7 +218,7 @@ impl Catalog {
                 return Ok(layout);
             }
 
-            let bytes = postcard::to_allocvec(&layout).expect("encoding into memory cannot fail");
+            let bytes = postcard::to_vec(&layout).expect("encoding into memory cannot fail");
             let bytes = [prefix.unwrap_or_default(), &bytes].concat();
             match key.write(bytes, stored.map(|stored| stored.revision)).await {
                 // Another node has changed the key, so the types are checked against its value.

@@ -92,7 +92,7 @@ impl Table {
             owners,
             runs,
         };
-        let encoded = postcard::to_allocvec(&(head, body));
+        let encoded = postcard::to_vec(&(head, body));
         encoded.expect("encoding into memory cannot fail")
     }
 

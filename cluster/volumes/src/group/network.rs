@@ -9,6 +9,7 @@ use futures_util::future::BoxFuture;
 use openraft::AsyncRuntime;
 use treewarden_consensus::engine::{PeerError, Peers, VoterId};
 use treewarden_consensus::raft::{self, Request, Response, Snapshot, Transport, Vote};
+use treewarden_runtime::wire::codec;
 
 use super::wire::{self, Call, Envelope, Reply};
 use crate::group::record::Checkpoint;
@@ -51,7 +52,7 @@ impl Links {
         let request = raft::encode(&(envelope, call));
         let answer = self.peers.call(VoterId(to), request, limit).await?;
         let reply = postcard::from_bytes(&answer);
-        match reply.map_err(|error| PeerError::Unreachable(error.to_string()))? {
+        match reply.map_err(|error| PeerError::Unreachable(codec::describe(error)))? {
             Reply::Refused(why) => Err(PeerError::Unreachable(why)),
             reply => Ok(reply),
         }

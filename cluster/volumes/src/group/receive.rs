@@ -3,6 +3,7 @@
 use openraft::AsyncRuntime;
 use treewarden_consensus::engine::VoterId;
 use treewarden_consensus::raft::{self, Entry, Request};
+use treewarden_runtime::wire::codec;
 
 use super::machine::snapshot;
 use super::record::Checkpoint;
@@ -35,7 +36,7 @@ impl<R: AsyncRuntime> Parts<R> {
         if let Some(error) = self.log.failed() {
             return Err(error.to_string());
         }
-        postcard::from_bytes(rest).map_err(|error| error.to_string())
+        postcard::from_bytes(rest).map_err(codec::describe)
     }
 
     /// Handles one request. An error is sent back as a refusal.

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use treewarden_consensus::raft::{self, Content, Membership, Position, Progress, Vote, shared};
+use treewarden_runtime::wire::codec;
 
 use crate::files::checksums::{CutNote, FileChecksums};
 use crate::files::disk::Editions;
@@ -126,7 +127,7 @@ pub(crate) struct Replayed {
 impl Replayed {
     /// Decodes and takes the next event.
     pub(crate) fn take_encoded(&mut self, event: u64, payload: &[u8]) -> Result<(), String> {
-        let undecodable = |error: postcard::Error| format!("event {event}: {error}");
+        let undecodable = |error| format!("event {event}: {}", codec::describe(error));
         let (record, rest): (Record, _) =
             postcard::take_from_bytes(payload).map_err(undecodable)?;
         let earlier = self.parts.take();
@@ -329,7 +330,7 @@ mod tests {
         };
         let record = Record::Entries(vec![entry]);
         let written = [1, 1, 1, 1, 3, 1, 0, 1, b'a', 7];
-        assert_eq!(postcard::to_allocvec(&record).unwrap(), written);
+        assert_eq!(postcard::to_vec(&record).unwrap(), written);
         assert_eq!(postcard::from_bytes::<Record>(&written).unwrap(), record);
     }
 
@@ -372,7 +373,7 @@ mod tests {
             .map(|event| postcard::from_bytes(event).unwrap());
         let read = found(read).unwrap();
         assert_eq!(read.checkpoint.unwrap().last, Some(at(5)));
-        events.push(postcard::to_allocvec(&checkpoint(6, None)).unwrap());
+        events.push(postcard::to_vec(&checkpoint(6, None)).unwrap());
         assert!(decoded(&events).checksums.is_empty());
     }
 

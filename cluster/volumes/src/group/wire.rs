@@ -5,6 +5,7 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::SharedBytes;
 use treewarden_consensus::raft::{Append, Ballot, Content, Entry, Position, Transfer, Vote, Voted};
+use treewarden_runtime::wire::codec;
 
 use crate::files::state::Command;
 use crate::files::tally::Offer;
@@ -111,7 +112,7 @@ treewarden_consensus::impl_raft_conversions!(Call, Reply);
 
 pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
     let (envelope, rest): (Envelope, _) =
-        postcard::take_from_bytes(bytes).map_err(|error| error.to_string())?;
+        postcard::take_from_bytes(bytes).map_err(codec::describe)?;
     if envelope.version <= VERSION {
         Ok((envelope, rest))
     } else {

@@ -273,7 +273,7 @@ fn assign(part: &Part, change: impl Fn(u16, &mut Assignment)) {
         let mut assignment: Assignment = postcard::from_bytes(&entry.value).unwrap();
         change(volume, &mut assignment);
         assignment.4 = CHANGING;
-        let value = postcard::to_allocvec(&assignment).unwrap();
+        let value = postcard::to_vec(&assignment).unwrap();
         part.run(part.consensus.put(&key, value)).unwrap();
     }
 }

@@ -166,6 +166,7 @@ impl Client {
             Some(file) => authorities_in(file.as_ref())?,
             None => system_authorities(),
         };
+        #[allow(deprecated, reason = "ring builds far faster than aws-lc")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let tls = TlsConfig::builder()
             .unversioned_rustls_crypto_provider(provider)

@@ -17,7 +17,7 @@ const MESSAGE: &str = "message";
 
 #[derive(Default)]
 pub(super) struct SpanFields {
-    fields: SmallVec<[(&'static str, Kept); 10]>,
+    fields: SmallVec<(&'static str, Kept), 10>,
     texts: Texts,
     /// Whether the span has been created. Later values replace each other, so they own their text.
     is_created: bool,
@@ -29,11 +29,11 @@ enum Kept {
 }
 
 #[derive(Default)]
-struct Texts(SmallVec<[u8; 256]>);
+struct Texts(SmallVec<u8, 256>);
 
 impl Write for Texts {
     fn write_str(&mut self, text: &str) -> fmt::Result {
-        self.0.extend_from_slice(text.as_bytes());
+        self.0.extend_from_slice_copy(text.as_bytes());
         Ok(())
     }
 }

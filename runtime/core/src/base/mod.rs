@@ -12,11 +12,6 @@ pub(crate) mod lifo;
 pub(crate) mod sharded_map;
 pub(crate) mod task_scheduler;
 
-/// Marks a branch as unlikely, like `std::hint::cold_path` of Rust 1.95.
-#[cold]
-#[inline(always)]
-pub(crate) fn cold_path() {}
-
 /// Erases the type of a task that generic code spawns outside its hot path.
 ///
 /// Tokio compiles about a hundred functions for each type of task. Erased tasks share them.

@@ -510,7 +510,7 @@ pub(super) fn apart<T>(value: T) -> T {
 /// Returns the value and marks the current path as cold, so the common path needs no jump.
 #[inline(always)]
 fn rarely<T>(value: T) -> T {
-    crate::base::cold_path();
+    std::hint::cold_path();
     value
 }
 

@@ -38,7 +38,7 @@ pub(crate) fn spend(count: usize) -> bool {
     let is_spent = spent >= BUDGET;
     SPENT.store(spent);
     if is_spent {
-        crate::base::cold_path();
+        std::hint::cold_path();
         reset_budget();
     }
     is_spent

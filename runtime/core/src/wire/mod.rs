@@ -371,7 +371,7 @@ mod tests {
     }
 
     fn through_the_wire(message: Msg) -> Msg {
-        let bytes = ship(export, || postcard::to_allocvec(&message)).unwrap();
+        let bytes = ship(export, || postcard::to_vec(&message)).unwrap();
         receive(Arc::new(FromSinks), || {
             postcard::from_bytes(&bytes).unwrap()
         })
@@ -431,7 +431,7 @@ mod tests {
     #[test]
     fn a_reply_is_not_serialized_elsewhere() {
         let message = Msg::Get(1, Reply::from_fn(drop));
-        assert!(postcard::to_allocvec(&message).is_err());
+        assert!(postcard::to_vec(&message).is_err());
         let import = || postcard::from_bytes::<Msg>(&[0, 1, 0]);
         assert!(import().is_err());
         assert!(ship(export, import).is_err(), "the other direction");

@@ -2,9 +2,9 @@
 
 use quote::format_ident;
 use syn::{
-    Attribute, FnArg, Ident, ImplItemFn, Lifetime, LitStr, Pat, PatType, Result, Signature, Type,
-    TypeImplTrait, TypeReference, Visibility, ext::IdentExt, parse_quote, parse_quote_spanned,
-    spanned::Spanned, visit::Visit,
+    Attribute, FnArg, Ident, ImplItemFn, Lifetime, LitStr, Pat, PatType, Result, Safety, Signature,
+    Type, TypeImplTrait, TypeReference, Visibility, ext::IdentExt, parse_quote,
+    parse_quote_spanned, spanned::Spanned, visit::Visit,
 };
 
 use super::{
@@ -14,7 +14,7 @@ use super::{
 use crate::{
     errors::Errors,
     expand::selected,
-    method::{behind_reference, is_context, is_context_of, names_last, variant},
+    method::{Borrow, behind_reference, is_context, is_context_of, names_last, variant},
     types::{bare, returned, without_self},
 };
 
@@ -169,7 +169,7 @@ fn check_signature(signature: &Signature, is_event_sourced: bool, errors: &mut E
         errors.at(clause, what);
     }
 
-    if let Some(unsafety) = &signature.unsafety {
+    if let Safety::Unsafe(unsafety) = &signature.safety {
         errors.at(
             unsafety,
             "any client can send a command, so it cannot be `unsafe`",
@@ -180,10 +180,9 @@ fn check_signature(signature: &Signature, is_event_sourced: bool, errors: &mut E
     let Some(receiver) = signature.receiver() else {
         return false;
     };
-    // The receiver's type is checked, so that `self: &mut Self` counts as `&mut self`.
-    let is_mutating = match bare(&receiver.ty) {
-        Type::Reference(this) if names_last(&this.elem, "Self") => this.mutability.is_some(),
-        _ => {
+    let is_mutating = match Borrow::of(receiver) {
+        Some(borrow) => borrow == Borrow::Mutable,
+        None => {
             let what = "a command takes `&self` or `&mut self`: remove `pub` to make this method \
                 a helper";
             errors.at(receiver, what);

@@ -71,7 +71,7 @@ fn block(item: TokenStream) -> Result<ItemImpl> {
     let what = "`entity` goes on an `impl` block of the entity's own methods, `impl Order { .. }`";
     match syn::parse2(item)? {
         Item::Impl(ItemImpl {
-            trait_: Some((_, of, _)),
+            trait_: Some((of, _)),
             ..
         }) => Err(Error::new_spanned(of, what)),
         Item::Impl(block) => Ok(block),

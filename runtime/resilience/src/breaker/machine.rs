@@ -323,7 +323,7 @@ impl Breaker {
         // An error means that the round is over.
         let _ = self
             .word
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, give_back);
+            .try_update(Ordering::AcqRel, Ordering::Acquire, give_back);
     }
 
     /// Returns the cause for opening, if the failed or slow calls reach their ratio of `calls`.

@@ -158,7 +158,7 @@ impl Limiter {
         let limit = ((f64::from(self.limit()) * share.clamp(0.0, 1.0)) as u32).max(1);
         let one_more = |in_flight| (in_flight < limit).then_some(in_flight + 1);
         let in_flight = &self.0.in_flight;
-        match in_flight.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_more) {
+        match in_flight.try_update(Ordering::Relaxed, Ordering::Relaxed, one_more) {
             Ok(_) => Ok(InFlight {
                 limiter: self.clone(),
                 began: now,

@@ -238,7 +238,7 @@ impl<A: EventSourced> Persistent<A> {
         let events = &mut wanted.events;
         // Most events fit, so the buffer rarely grows.
         let mut payloads = Vec::with_capacity(128 * events.len().min(8));
-        let mut ends = SmallVec::<[_; 2]>::with_capacity(events.len());
+        let mut ends = SmallVec::<_, 2>::with_capacity(events.len());
         for event in events {
             let format = event.format();
 
@@ -258,7 +258,7 @@ impl<A: EventSourced> Persistent<A> {
             let payload = &payloads[std::mem::replace(&mut start, end)..end];
             NewEvent::new(name, version, payload)
         });
-        let encoded: SmallVec<[_; 2]> = encoded.collect();
+        let encoded: SmallVec<_, 2> = encoded.collect();
 
         let mut transaction = self.journal.store().transaction();
         // The write fails if the journal has events that this actor has not applied.
@@ -299,7 +299,7 @@ impl<A: EventSourced> Persistent<A> {
 fn log_large_state(journal: &str, bytes: usize, logged_bytes: &AtomicUsize) {
     let if_doubled = |logged| (bytes / 2 >= logged).then_some(bytes);
     if logged_bytes
-        .fetch_update(Ordering::Relaxed, Ordering::Relaxed, if_doubled)
+        .try_update(Ordering::Relaxed, Ordering::Relaxed, if_doubled)
         .is_ok()
     {
         tracing::warn!(

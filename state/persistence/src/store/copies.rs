@@ -71,7 +71,7 @@ impl Copies {
         Self {
             waiting,
             queue,
-            durable: Mutex::new(Some(durable).filter(|_| waiting != Waiting::No)),
+            durable: Mutex::new((waiting != Waiting::No).then_some(durable)),
             state: Mutex::default(),
             answered: Notify::new(),
         }

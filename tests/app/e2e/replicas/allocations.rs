@@ -1,6 +1,7 @@
 //! What a process allocates for one call over HTTP, in all its threads.
 //!
 //! The calls come one at a time, so none shares its commit. Under load, a call costs less.
+//! The budgets include the read buffer of 8 KiB that hyper allocates for each request.
 
 use std::alloc::System;
 use std::io::{BufRead, BufReader, Write};
@@ -62,7 +63,7 @@ fn check(process: &Process, count_max: u64, bytes_max: u64) {
 #[test]
 fn call_in_a_directory_stays_within_its_allocations() {
     serve_if_replica();
-    check(&Process::start(&[]).ready(), 75, 15_500);
+    check(&Process::start(&[]).ready(), 75, 23_000);
 }
 
 #[test]
@@ -70,5 +71,5 @@ fn call_on_a_replica_stays_within_its_allocations() {
     let Some((_server, url)) = server() else {
         return;
     };
-    check(&Process::replica(&url).ready(), 160, 27_500);
+    check(&Process::replica(&url).ready(), 160, 35_000);
 }

@@ -110,7 +110,7 @@ impl Client for Connected {
                 let message = Msg::Take(content.clone());
                 let begin = batch.len();
                 batch.extend_from_slice(&[0; LENGTH_BYTES]);
-                batch = postcard::to_extend(&message, batch).expect(FAILED);
+                postcard::to_extend(&message, &mut batch).expect(FAILED);
                 let length = (batch.len() - begin - LENGTH_BYTES) as u32;
                 batch[begin..begin + LENGTH_BYTES].copy_from_slice(&length.to_le_bytes());
                 left -= 1;

@@ -159,6 +159,7 @@ impl Credentials {
         chain: Vec<CertificateDer<'static>>,
         keys: Vec<PrivateKeyDer<'static>>,
     ) -> Result<Self, CredentialsError> {
+        #[allow(deprecated, reason = "ring builds far faster than aws-lc")]
         let provider = Arc::new(ring::default_provider());
         let pairs = pairs(&provider, &chain, &keys)?;
         Identity::of_certificate(&pairs[0].chain[0]).map_err(CredentialsError::Identity)?;

@@ -389,8 +389,8 @@ impl World {
             for (file, length) in files {
                 let read = replica.read((FOLDER, &file), (0, length as usize), seen);
                 let bytes = read.await.ok()?;
-                let records = bytes.chunks_exact(RECORD as usize);
-                let records = records.map(|record| u64::from_le_bytes(record.try_into().unwrap()));
+                let records = bytes.as_chunks::<{ RECORD as usize }>().0.iter();
+                let records = records.map(|&record| u64::from_le_bytes(record));
                 let records: Vec<u64> = records.collect();
                 // Another writer may have truncated the file since the listing.
                 if records.len() as u64 * RECORD != length {

@@ -63,7 +63,7 @@ impl Case {
                     .last()
                     .or(last);
             }
-            let payload = postcard::to_allocvec(&last.unwrap()).unwrap();
+            let payload = postcard::to_vec(&last.unwrap()).unwrap();
             let event = [NewEvent::new("kept", 1, &payload)];
             journal.append(Expected::Any, &event).await.unwrap();
         }

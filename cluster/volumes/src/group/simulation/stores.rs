@@ -27,7 +27,7 @@ pub(super) fn storage(
     let questions = questions.clone();
     let caller = move |call| {
         let (send, answer) = channel();
-        let question = Some((call, send)).filter(|_| is_alive.load(Ordering::Relaxed));
+        let question = is_alive.load(Ordering::Relaxed).then_some((call, send));
         let _ = question.map(|question| questions.send(question));
         let ended = || StorageError::new(StorageErrorKind::Failed, "call");
         answer.recv().unwrap_or_else(|_| Err(ended()))

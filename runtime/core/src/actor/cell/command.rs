@@ -171,7 +171,7 @@ impl Core {
         let start = |commands| Some(of_next_incarnation(commands) | START);
         let _ = self
             .commands
-            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, start);
+            .try_update(Ordering::SeqCst, Ordering::SeqCst, start);
     }
 
     /// Returns whether a supervisor's drain has come too late for an incarnation that has exited for
@@ -206,7 +206,7 @@ impl Core {
         };
         let ended = self
             .commands
-            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, end);
+            .try_update(Ordering::SeqCst, Ordering::SeqCst, end);
         if ended.is_ok() {
             self.notify_intakes();
         }

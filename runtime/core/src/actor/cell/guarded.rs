@@ -121,7 +121,7 @@ impl<F: Future> Code for Running<'_, F> {
 fn poll_code(core: &Core, code: &mut dyn Code, cx: &mut Context<'_>) -> Poll<Ended<()>> {
     const RARE: u32 = command::KILL | command::PROBE | command::TRACE | command::IN_RESTART_GROUP;
     if core.commands() & RARE != 0 {
-        crate::base::cold_path();
+        std::hint::cold_path();
         if core.commands() & command::KILL != 0 {
             // The future is dropped first, so that the replies that it owns are settled too.
             let ended = end(code, Ended::Killed);

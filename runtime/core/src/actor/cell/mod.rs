@@ -211,7 +211,7 @@ impl Core {
         let change = |before| (before != gone && before != CLOSED).then_some(state as u8);
         let changed = self
             .state
-            .fetch_update(Ordering::SeqCst, Ordering::SeqCst, change);
+            .try_update(Ordering::SeqCst, Ordering::SeqCst, change);
         changed.is_ok()
     }
 

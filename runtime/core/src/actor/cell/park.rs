@@ -35,7 +35,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
             core.note_idle();
         }
         if !core.is_listed() {
-            crate::base::cold_path();
+            std::hint::cold_path();
             if has_ticked {
                 self.consumer.trim();
             }
@@ -52,7 +52,7 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     pub(super) fn unpark(&mut self) {
         self.consumer.unpark();
         if self.cell.core.commands() & command::TRIM != 0 {
-            crate::base::cold_path();
+            std::hint::cold_path();
             self.cell.core.take_commands(command::TRIM);
             self.consumer.trim();
         }

@@ -82,7 +82,7 @@ impl PollBudget {
     #[inline]
     pub(super) fn begin_message(&mut self) {
         if self.messages_per_look == 1 && self.messages == 0 {
-            crate::base::cold_path();
+            std::hint::cold_path();
             self.began_us.get_or_insert_with(micros_now);
         }
     }
@@ -126,7 +126,7 @@ impl PollBudget {
         self.polls_to_try -= 1;
         let tries = self.polls_to_try == 0;
         if tries {
-            crate::base::cold_path();
+            std::hint::cold_path();
             self.polls_between_tries = self.polls_between_tries.saturating_mul(4);
             self.polls_to_try = self.polls_between_tries;
         }

@@ -196,7 +196,7 @@ fn take_next<A: Actor, W: Watch>(
         if !envelope.header.is_empty() && !is_plain_ask {
             admit(cell, cx, inherited, &mut envelope.header)?;
         } else if cx.message.is_some() {
-            crate::base::cold_path();
+            std::hint::cold_path();
             // Usually neither this message nor the previous one has a context, and these stores are
             // skipped.
             cx.message = None;

@@ -2,7 +2,7 @@
 
 use std::{ptr, thread::panicking, time::Instant};
 
-use metrics::{Counter, Histogram, counter, histogram};
+use crate::monitoring::recorders::{Counter, Histogram};
 
 /// The metric handles of one actor instance.
 pub(super) struct Meters {
@@ -25,7 +25,7 @@ impl Meters {
     pub(super) fn new(actor: &'static str) -> Self {
         Self {
             actor,
-            starts: counter!("actor.starts", "actor" => actor),
+            starts: Counter::register("actor.starts", &[("actor", actor)]),
             labels: Vec::new(),
         }
     }
@@ -56,17 +56,19 @@ impl Meters {
 impl Meter {
     #[cold]
     fn new(actor: &'static str, label: &'static str) -> Self {
-        let outcome = |outcome: &'static str| counter!("actor.messages", "actor" => actor, "message" => label, "outcome" => outcome);
+        let outcome = |outcome| {
+            let labels = [("actor", actor), ("message", label), ("outcome", outcome)];
+            Counter::register("actor.messages", &labels)
+        };
         Self {
             label,
             handled: outcome("handled"),
             failed: outcome("failed"),
             panicked: outcome("panicked"),
             cut: outcome("cut"),
-            duration_s: histogram!(
+            duration_s: Histogram::register(
                 "actor.message.process.duration",
-                "actor" => actor,
-                "message" => label
+                &[("actor", actor), ("message", label)],
             ),
         }
     }

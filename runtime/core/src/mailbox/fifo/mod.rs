@@ -281,7 +281,7 @@ impl<T> Fifo<T> {
 
     pub(super) fn close(&self) {
         let nobody_waits = |tail| (tail & WAITERS == 0).then_some(tail | CLOSED);
-        let closed = self.tail.fetch_update(SeqCst, SeqCst, nobody_waits);
+        let closed = self.tail.try_update(SeqCst, SeqCst, nobody_waits);
         if closed.is_ok() && !self.owes_wakes.load(Relaxed) {
             return;
         }

@@ -1,12 +1,12 @@
 //! Publishes protections to the recorder of the `metrics` crate. It runs only on request, and
 //! increments counters by their change since the last call.
 
-use std::{mem, sync::Arc};
+use std::mem;
 
-use metrics::{counter, gauge};
 use treewarden_base::sync::MutexExt;
 
 use super::{MetricValue, ProtectionSnapshot, Protections, Shown};
+use crate::monitoring::recorders::{Counter, set_gauge};
 
 /// The values that were last published for one protection.
 #[derive(Default)]
@@ -73,7 +73,8 @@ impl Shown {
                 MetricValue::Gauge(value) => set(&seen, figure, value),
                 MetricValue::Count(now) => {
                     let risen = self.published.locked().risen(figure, now);
-                    counter!(metric(&seen, figure), "name" => label(&seen)).increment(risen);
+                    let labels = [("name", &*seen.name)];
+                    Counter::register(&metric(&seen, figure), &labels).increment(risen);
                 }
             }
         }
@@ -93,13 +94,9 @@ impl Shown {
 }
 
 fn set(seen: &ProtectionSnapshot, figure: &str, value: f64) {
-    gauge!(metric(seen, figure), "name" => label(seen)).set(value);
+    set_gauge(&metric(seen, figure), &[("name", &seen.name)], value);
 }
 
 fn metric(seen: &ProtectionSnapshot, figure: &str) -> String {
     format!("{}.{figure}", seen.kind)
-}
-
-fn label(seen: &ProtectionSnapshot) -> Arc<str> {
-    seen.name.clone()
 }

@@ -9,6 +9,7 @@
 //! decoding count alike, so a value is refused where it is written, before it is sent or stored.
 
 mod de;
+mod error;
 mod first_field;
 pub mod named;
 mod proven;
@@ -17,11 +18,12 @@ mod ser;
 mod tests;
 pub mod trial;
 
-use std::{cell::Cell, fmt};
+use std::cell::Cell;
 
-use postcard::ser_flavors::{AllocVec, Flavor};
+use postcard::ser_flavors::Flavor;
 use serde::{Deserialize, Serialize};
 
+pub use self::error::{Error, describe};
 use self::proven::Key;
 
 /// The deepest nesting that is encoded or decoded.
@@ -35,57 +37,9 @@ const STACK_BYTES_MAX: usize = 1 << 20;
 /// non-recursive type.
 const UNCHECKED_LEVELS: usize = 8;
 
-/// Why a value was not encoded or decoded.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Error {
-    /// The value has more than [`DEPTH_MAX`] levels, or its levels need too much stack.
-    TooDeep,
-    /// Postcard, or the type's `Serialize` or `Deserialize`, failed.
-    Postcard(postcard::Error),
-    /// `skip_serializing_if` has omitted this field, which postcard could not decode.
-    SkippedField(&'static str),
-    /// MessagePack, or the type's `Serialize` or `Deserialize`, failed with this message.
-    Named(Box<str>),
-}
-
-/// The remedy for a type that postcard does not support.
-const USE_THE_DERIVE: &str =
-    "use `#[derive(treewarden::RemoteMessage)]`, whose encoding supports it";
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::TooDeep => write!(
-                f,
-                "the value is nested too deeply: the limit is {DEPTH_MAX} levels and {} MiB of stack",
-                STACK_BYTES_MAX >> 20
-            ),
-            Self::Postcard(postcard::Error::WontImplement) => write!(
-                f,
-                "postcard cannot decode a type that needs a self-describing format, such as a JSON \
-                 value or a tagged or untagged enum; {USE_THE_DERIVE}"
-            ),
-            Self::Postcard(postcard::Error::SerializeSeqLengthUnknown) => write!(
-                f,
-                "postcard cannot encode a collection of unknown length, such as a struct with \
-                 `flatten`; {USE_THE_DERIVE}"
-            ),
-            Self::Postcard(error) => error.fmt(f),
-            Self::SkippedField(field) => write!(
-                f,
-                "postcard cannot omit the field `{field}` for `skip_serializing_if`; {USE_THE_DERIVE}"
-            ),
-            Self::Named(cause) => f.write_str(cause),
-        }
-    }
-}
-
-impl std::error::Error for Error {}
-
 /// Encodes `value` into a new buffer.
 pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
-    encode(value, AllocVec::new(), Purpose::Other)
+    encode(value, Vec::new(), Purpose::Other)
 }
 
 /// Encodes a message into `output`, and records whether it [needs a trial](trial::is_needed).
@@ -108,7 +62,7 @@ fn encode<T: Serialize + ?Sized, F: Flavor>(
         ..Guard::default()
     };
     postcard::serialize_with_flavor(&guard.root().limit(value), output)
-        .map_err(|error| guard.explain(error))
+        .map_err(|error| guard.explain(error.into()))
 }
 
 /// Decodes a value from the start of `bytes`, and ignores the rest.
@@ -125,8 +79,8 @@ pub fn take_from_bytes<'de, T: Deserialize<'de>>(
     let guard = Guard::default();
     let mut deserializer = postcard::Deserializer::from_bytes(bytes);
     match T::deserialize(guard.root().limit(&mut deserializer)) {
-        Ok(value) => Ok((value, deserializer.finalize().map_err(Error::Postcard)?)),
-        Err(error) => Err(guard.explain(error)),
+        Ok(value) => Ok((value, deserializer.finalize()?)),
+        Err(error) => Err(guard.explain(error.into())),
     }
 }
 
@@ -220,13 +174,13 @@ impl Guard {
     }
 
     #[cold]
-    fn explain(&self, error: postcard::Error) -> Error {
+    fn explain(&self, error: Error) -> Error {
         if self.is_exceeded.get() {
             Error::TooDeep
         } else if let Some(field) = self.skipped_field.get() {
             Error::SkippedField(field)
         } else {
-            Error::Postcard(error)
+            error
         }
     }
 }

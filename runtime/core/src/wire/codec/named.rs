@@ -85,8 +85,6 @@ pub(in crate::wire) fn is_in_use() -> bool {
     IS_IN_USE.load()
 }
 
-const _: () = assert!(!is_possible::<postcard::Error>());
-
 /// Returns `false` if a format with the error type `E` cannot be MessagePack. Checking this constant
 /// first keeps the compiler from generating MessagePack code for each reply of a postcard message.
 pub(in crate::wire) const fn is_possible<E>() -> bool {

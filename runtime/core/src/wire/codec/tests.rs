@@ -61,13 +61,13 @@ fn encoding_and_decoding_refuse_the_same_level() {
         for (shape, (levels, wrap)) in SHAPES.into_iter().enumerate() {
             let deepest = (0..DEPTH_MAX / levels).fold(Value::End, |value, _| wrap(value));
             let bytes = to_vec(&deepest).unwrap();
-            assert_eq!(bytes, postcard::to_allocvec(&deepest).unwrap());
+            assert_eq!(bytes, postcard::to_vec(&deepest).unwrap());
             let decoded = from_bytes::<Value>(&bytes).map(|value| value == deepest);
             assert_eq!(decoded, Ok(true), "shape {shape}");
 
             let too_deep = Value::Newtype(deepest.into());
             assert_eq!(to_vec(&too_deep), Err(Error::TooDeep), "shape {shape}");
-            let bytes = postcard::to_allocvec(&too_deep).unwrap();
+            let bytes = postcard::to_vec(&too_deep).unwrap();
             let refusal = from_bytes::<Value>(&bytes).err();
             assert_eq!(refusal, Some(Error::TooDeep), "shape {shape}");
         }
@@ -93,11 +93,37 @@ fn flat_values_are_encoded_as_postcard_encodes_them() {
     // An address has another form in human-readable formats.
     let value = (numbers, "text", None::<u8>, Ipv4Addr::LOCALHOST);
     let mut bytes = to_vec(&value).unwrap();
-    assert_eq!(bytes, postcard::to_allocvec(&value).unwrap());
+    assert_eq!(bytes, postcard::to_vec(&value).unwrap());
     bytes.push(7);
     assert_eq!(take_from_bytes(&bytes), Ok((value, &[7][..])));
-    let cut_off = postcard::Error::DeserializeUnexpectedEnd;
-    assert_eq!(from_bytes::<u8>(&[]), Err(Error::Postcard(cut_off)));
+}
+
+#[test]
+fn decoding_errors_state_their_cause() {
+    fn message<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> String {
+        from_bytes::<T>(bytes).err().unwrap().to_string()
+    }
+    assert!(message::<u8>(&[]).contains("ends before the value"));
+    assert!(message::<u16>(&[255, 255, 255]).contains("invalid integer"));
+    assert!(message::<bool>(&[2]).contains("invalid `bool`"));
+    assert!(message::<Option<u8>>(&[2]).contains("invalid `Option`"));
+    assert!(message::<String>(&[1, 255]).contains("invalid UTF-8"));
+    assert!(message::<char>(&[0]).contains("invalid `char`"));
+    assert!(message::<std::num::NonZeroU8>(&[0]).contains("rejected the value"));
+    assert!(message::<serde::de::IgnoredAny>(&[0]).contains("self-describing"));
+}
+
+/// Postcard's feature `custom-errors` enlarges its errors, which costs only code size. This is
+/// therefore a test and not a constant assertion, which would fail a program with that feature.
+#[test]
+fn postcard_is_told_from_message_pack_at_compile_time() {
+    use postcard::{BufferFull, DeserializerError, SerializerError, UnexpectedEnd};
+    use std::convert::Infallible;
+
+    type Encoding = SerializerError<BufferFull, Infallible>;
+    type Decoding = DeserializerError<UnexpectedEnd, Infallible>;
+    assert!(!named::is_possible::<Encoding>());
+    assert!(!named::is_possible::<Decoding>());
 }
 
 #[test]

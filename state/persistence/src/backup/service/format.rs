@@ -209,7 +209,7 @@ impl fmt::Display for PartId {
 }
 
 pub(super) fn encode(value: &impl Serialize) -> Bytes {
-    let bytes = postcard::to_allocvec(value).expect("encoding into memory cannot fail");
+    let bytes = postcard::to_vec(value).expect("encoding into memory cannot fail");
     bytes.into()
 }
 

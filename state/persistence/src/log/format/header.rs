@@ -87,12 +87,12 @@ impl Header {
 
     /// Decodes the header from the first bytes of a segment.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, Unreadable> {
-        let copies = bytes.chunks_exact(COPY).take(2);
+        let copies = bytes.as_chunks::<COPY>().0.iter().take(2);
         let is_whole = |copy: &&[u8]| {
             u64_at(copy, 0) == MAGIC && crc32c::crc32c(&copy[..COPY - 4]) == u32_at(copy, COPY - 4)
         };
         let copy = copies
-            .into_iter()
+            .map(|copy| copy.as_slice())
             .find(is_whole)
             .ok_or(Unreadable::Damaged)?;
         let needs = u32_at(copy, 12);

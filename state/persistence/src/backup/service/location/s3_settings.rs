@@ -73,7 +73,9 @@ impl Settings {
             }
         }
         // The HTTP client panics without a default provider. An error means that there is one.
-        drop(ring::default_provider().install_default());
+        #[allow(deprecated, reason = "ring builds far faster than aws-lc")]
+        let provider = ring::default_provider();
+        drop(provider.install_default());
         let built = builder(bucket, &self.0).build();
         built.map_err(|error| self.explain(bucket, &to_io(error).to_string()))
     }
