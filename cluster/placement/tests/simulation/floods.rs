@@ -190,6 +190,23 @@ impl Scene {
         })
     }
 
+    /// Spawns [`A`] with a key of its node as its peer. The key tells it without a link.
+    fn spawn_with_key_as_peer(&mut self) {
+        let key = self.cluster.program(A.machine).node.groups().keyed("keys");
+        let asker = self.spawn_with_peer(A, key.of(7));
+        let log = self.log.clone();
+        self.cluster.on(A.machine, async move |program| {
+            let factory = move |_| {
+                let peer = asker.clone();
+                let log = log.clone();
+                ready(Ok(Talker { peer, log }))
+            };
+            let keyed = Keyed::new("keys", &program.node, factory);
+            program.tree.start_child(keyed).await.unwrap();
+        });
+        self.cluster.run_for(5 * SECOND);
+    }
+
     fn tell(&mut self, to: Place, message: Msg) {
         let actor = self.handle(to.machine, to);
         let telling = async move |_| assert!(actor.tell(message).await.is_ok());
@@ -220,20 +237,7 @@ fn asker_accepts_concurrent_tells_that_precede_its_reply() {
 #[test]
 fn asker_accepts_the_local_tells_of_a_key_that_it_waits_for() {
     let mut scene = Scene::new();
-    let key = scene.cluster.program(A.machine).node.groups().keyed("keys");
-    let asker = scene.spawn_with_peer(A, key.of(7));
-    let log = scene.log.clone();
-    scene.cluster.on(A.machine, async move |program| {
-        let factory = move |_| {
-            let peer = asker.clone();
-            let log = log.clone();
-            ready(Ok(Talker { peer, log }))
-        };
-        let keyed = Keyed::new("keys", &program.node, factory);
-        program.tree.start_child(keyed).await.unwrap();
-    });
-    scene.cluster.run_for(5 * SECOND);
-
+    scene.spawn_with_key_as_peer();
     scene.tell(A, Msg::Fetch(MANY));
     scene.cluster.run_for(8 * SECOND);
     assert_eq!(scene.log.locked().handled, Vec::from_iter(0..MANY));
@@ -311,6 +315,33 @@ fn cycle_that_closes_with_each_message_is_not_held_up_each_time() {
         assert!(asker.tell(Msg::Fetch(2 * OVERDRAFT)).await.is_ok());
     });
     scene.cluster.run_for(60 * SECOND);
+
+    let log = scene.log.locked();
+    assert_eq!(log.refills, 0);
+    assert_eq!(log.handled.len(), log.accepted);
+}
+
+#[test]
+fn local_cycle_through_a_key_is_not_held_up_each_time() {
+    let mut scene = Scene::new();
+    scene.log.locked().refills = 1_000;
+    scene.spawn_with_key_as_peer();
+    scene.tell(A, Msg::Fetch(2 * CAPACITY));
+    scene.cluster.run_for(15 * SECOND);
+
+    let log = scene.log.locked();
+    assert_eq!(log.refills, 0);
+    assert_eq!(log.handled.len(), log.accepted);
+}
+
+#[test]
+fn local_cycle_through_a_link_is_not_held_up_each_time() {
+    let mut scene = Scene::new();
+    scene.log.locked().refills = 1_000;
+    let asker = scene.spawn(A, BESIDE_A);
+    scene.spawn_with_peer(BESIDE_A, asker);
+    scene.tell(A, Msg::Fetch(2 * CAPACITY));
+    scene.cluster.run_for(15 * SECOND);
 
     let log = scene.log.locked();
     assert_eq!(log.refills, 0);

@@ -84,9 +84,24 @@ impl Search {
     }
 
     /// Waits until the next round is due.
-    pub(super) async fn pause(&self) {
+    pub(super) async fn pause(&mut self) {
+        self.note_local_cycle();
         let pause = self.last_cycle_at.unwrap_or(self.started_at).elapsed() / PAUSE_DIVISOR;
         sleep(pause.clamp(PAUSE_MIN, self.pause_max)).await;
+
+        // A sender that registers its wait during the pause closes the cycle too.
+        self.note_local_cycle();
+    }
+
+    /// Counts a cycle that the system's detector has ended, because the next one needs a round too.
+    fn note_local_cycle(&mut self) {
+        if self
+            .indirect_waits
+            .iter()
+            .any(IndirectWait::was_in_broken_cycle)
+        {
+            self.last_cycle_at = Some(Instant::now());
+        }
     }
 
     /// Ends the cycles through the origin.

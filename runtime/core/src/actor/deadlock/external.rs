@@ -185,7 +185,7 @@ impl Inspected {
     /// cycle through both. That holds while this actor has taken exactly `handled` messages.
     pub fn wait_indirectly_for(&self, other: &Self, handled: u64) -> IndirectWait {
         IndirectWait {
-            _registration: Registration::indirect(self.0.clone(), other.0.clone(), handled),
+            registration: Registration::indirect(self.0.clone(), other.0.clone(), handled),
         }
     }
 
@@ -230,7 +230,15 @@ pub fn with_waiting_senders(system: &System) -> Vec<Inspected> {
 /// Keeps the result of [`Inspected::wait_indirectly_for`] in the detector until it is dropped.
 #[must_use]
 pub struct IndirectWait {
-    _registration: Registration,
+    registration: Registration,
+}
+
+impl IndirectWait {
+    /// Returns whether the detector has ended a cycle through this wait.
+    #[must_use]
+    pub fn was_in_broken_cycle(&self) -> bool {
+        self.registration.was_in_broken_cycle()
+    }
 }
 
 impl fmt::Debug for IndirectWait {

@@ -103,6 +103,8 @@ struct Entry {
     breaks: Option<Arc<Cycle>>,
     /// Whether the log has named this wait as part of an endless cycle.
     is_reported: bool,
+    /// Whether this wait was part of a cycle that a sender was chosen to break.
+    was_in_broken_cycle: bool,
 }
 
 /// The address of an actor, and the ticket of a sender in its wait list.
@@ -183,6 +185,9 @@ impl Waits {
                 findings.broken.get_or_insert_with(|| cycle.clone());
             }
 
+            for wait in &waits {
+                self.graph.get_mut(*wait).was_in_broken_cycle = true;
+            }
             let sender = self.graph.get_mut(waits[0]);
             sender.breaks = Some(cycle);
             findings.chosen.push(sender.waker.clone());
@@ -361,6 +366,7 @@ impl Registration {
             waker: waker.clone(),
             breaks: None,
             is_reported: false,
+            was_in_broken_cycle: false,
         };
         let id = detector.waits.locked().graph.add(waiter, awaited, entry);
         Self {
@@ -379,6 +385,11 @@ impl Registration {
             cycle.warn_of_endless_wait();
         }
         findings.chosen.into_iter().for_each(Waker::wake);
+    }
+
+    pub(super) fn was_in_broken_cycle(&self) -> bool {
+        let waits = self.detector.waits.locked();
+        waits.graph.get(self.id).was_in_broken_cycle
     }
 
     /// Ends the wait of a work queue's producer, if it must break a cycle. Returns whether the queue
