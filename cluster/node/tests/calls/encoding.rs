@@ -8,6 +8,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tokio::sync::mpsc;
 use treewarden_cluster::remote::{DEPTH_MAX, RemoteMessage, RemoteRef, from_message_pack};
 use treewarden_runtime::{Actor, Failure};
 use treewarden_testkit::LogCapture;
@@ -234,6 +235,84 @@ async fn postcard_returns_json_that_earlier_messages_did_not_contain() {
             .unwrap_err();
         assert!(error.to_string().contains("self-describing"), "{error}");
     }
+}
+
+/// Serde counts the skipped variant when it encodes this enum, but not when it decodes it.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+enum Booking {
+    Open(u32),
+    #[serde(alias = "Fee")]
+    Charge(u32),
+    #[serde(skip)]
+    #[expect(dead_code)]
+    Tick,
+    Deposit(u32),
+    Withdraw(u32),
+}
+
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+enum Positional {
+    Bookings(Vec<Booking>),
+    Adjacent(Adjacent),
+}
+
+impl RemoteMessage for Positional {
+    const NAME: &'static str = "test/positional";
+    const VERSION: u32 = 1;
+}
+
+struct Collector(mpsc::UnboundedSender<Positional>);
+
+impl Actor for Collector {
+    type Msg = Positional;
+    type Error = Failure;
+
+    async fn handle(&mut self, message: Positional, _: &mut Context<Self>) -> Result<(), Failure> {
+        self.0
+            .send(message)
+            .map_err(|_| Failure::msg("the test has ended"))
+    }
+}
+
+fn collector(node: &Node) -> (RemoteRef<Positional>, mpsc::UnboundedReceiver<Positional>) {
+    let (sender, handled) = mpsc::unbounded_channel();
+    let actor = node.system().spawn(Collector(sender));
+    node.expose("collector", &actor).unwrap();
+    (node.remote(&node.id(), "collector"), handled)
+}
+
+#[tokio::test]
+async fn postcard_returns_only_the_variants_after_a_skipped_one() {
+    use Booking::{Charge, Deposit, Open, Withdraw};
+    let node = start("a", &[]).await;
+    let (collector, mut handled) = collector(&node);
+    let unaffected = || Positional::Bookings(vec![Open(1), Charge(2)]);
+
+    for _ in 0..2 {
+        // A deposit would arrive as a withdrawal, and a withdrawal would not decode.
+        for shifted in [
+            vec![Deposit(5)],
+            vec![Charge(2), Deposit(5)],
+            vec![Withdraw(5)],
+        ] {
+            let told = collector.tell(Positional::Bookings(shifted)).await;
+            let error = told.unwrap_err().to_string();
+            assert!(error.contains("declare skipped variants last"), "{error}");
+        }
+
+        collector.tell(unaffected()).await.unwrap();
+        assert_eq!(soon(handled.recv()).await, Some(unaffected()));
+    }
+}
+
+#[tokio::test]
+async fn postcard_returns_an_adjacently_tagged_enum() {
+    let node = start("a", &[]).await;
+    let (collector, _handled) = collector(&node);
+
+    let told = collector.tell(Positional::Adjacent(Adjacent::Second)).await;
+    let error = told.unwrap_err().to_string();
+    assert!(error.contains("self-describing"), "{error}");
 }
 
 /// Counts how often it is decoded.

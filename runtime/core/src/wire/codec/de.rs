@@ -48,11 +48,19 @@ macro_rules! forward_visits {
     )*};
 }
 
+/// Tells a trial that the format with the error type `E` fails here, if that format is postcard.
+#[inline]
+fn note_unsupported_by_postcard<E>() {
+    if const { !named::is_possible::<E>() } {
+        trial::note_any();
+    }
+}
+
 impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
     type Error = D::Error;
 
     forward_leaves! {
-        deserialize_identifier() deserialize_bool()
+        deserialize_bool()
         deserialize_i8() deserialize_i16() deserialize_i32() deserialize_i64() deserialize_i128()
         deserialize_u8() deserialize_u16() deserialize_u32() deserialize_u64() deserialize_u128()
         deserialize_f32() deserialize_f64() deserialize_char() deserialize_str()
@@ -60,7 +68,6 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
     }
 
     forward_containers! {
-        deserialize_ignored_any()
         deserialize_option()
         deserialize_seq()
         deserialize_map()
@@ -73,6 +80,19 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
         trial::note_any();
         self.inner.deserialize_any(self.depth.limit(visitor))
+    }
+
+    #[inline]
+    fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+        note_unsupported_by_postcard::<D::Error>();
+        self.inner.deserialize_identifier(visitor)
+    }
+
+    #[inline]
+    fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+        note_unsupported_by_postcard::<D::Error>();
+        self.inner
+            .deserialize_ignored_any(self.depth.limit(visitor))
     }
 
     #[inline]
@@ -230,7 +250,10 @@ impl<'de, 'g, A: EnumAccess<'de>> EnumAccess<'de> for Limited<'g, A> {
         self,
         seed: S,
     ) -> Result<(S::Value, Self::Variant), A::Error> {
-        let (tag, data) = self.inner.variant_seed(seed)?;
+        let (tag, data) = self.inner.variant_seed(seed).inspect_err(|_| {
+            self.depth.guard.lacks_variant.set(true);
+            note_unsupported_by_postcard::<A::Error>();
+        })?;
         Ok((tag, self.depth.limit(data)))
     }
 }

@@ -19,6 +19,8 @@ pub enum Error {
     CutOff,
     /// The input contains an invalid item of this kind.
     Invalid(&'static str),
+    /// The input has the number of a variant that the enum cannot decode.
+    UnknownVariant,
     /// The type's `Serialize` or `Deserialize` failed. Postcard discards its message.
     Rejected,
     /// The type can be decoded only from a self-describing format.
@@ -46,6 +48,10 @@ impl fmt::Display for Error {
             Self::OutputFull => f.write_str("the encoded value exceeds its size limit"),
             Self::CutOff => f.write_str("the data ends before the value is complete"),
             Self::Invalid(item) => write!(f, "the data contains an invalid {item}"),
+            Self::UnknownVariant => f.write_str(
+                "the data has a variant that the enum lacks; if the enum uses `#[serde(skip)]`, \
+                 declare skipped variants last",
+            ),
             Self::Rejected => {
                 f.write_str("the type's `Serialize` or `Deserialize` rejected the value")
             }

@@ -24,7 +24,7 @@ use postcard::ser_flavors::Flavor;
 use serde::{Deserialize, Serialize};
 
 pub use self::error::{Error, describe};
-use self::proven::Key;
+use self::{proven::Key, trial::Shape};
 
 /// The deepest nesting that is encoded or decoded.
 pub const DEPTH_MAX: usize = 512;
@@ -61,8 +61,10 @@ fn encode<T: Serialize + ?Sized, F: Flavor>(
         purpose,
         ..Guard::default()
     };
-    postcard::serialize_with_flavor(&guard.root().limit(value), output)
-        .map_err(|error| guard.explain(error.into()))
+    let written = postcard::serialize_with_flavor(&guard.root().limit(value), output)
+        .map_err(|error| guard.explain(error.into()))?;
+    trial::note_shape(Shape::Positional(guard.variant_sum.get()));
+    Ok(written)
 }
 
 /// Decodes a value from the start of `bytes`, and ignores the rest.
@@ -113,6 +115,10 @@ struct Guard {
     /// A hash of the types of the value's parts, and of the names of its structs and fields. It is a
     /// sum, because a hash map has no fixed order.
     shape: Cell<u64>,
+    /// The sum of the numbers of the value's variants.
+    variant_sum: Cell<u64>,
+    /// Whether an enum has failed to decode the number of its variant.
+    lacks_variant: Cell<bool>,
 }
 
 impl Guard {
@@ -135,6 +141,9 @@ impl Guard {
 
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn note_variant(&self, index: u32) {
+        let sum = self.variant_sum.get().wrapping_add(index.into());
+        self.variant_sum.set(sum);
+
         let key = self.current_type.get().variant(index);
         self.current_type.set(key);
         self.look_up(key);
@@ -179,6 +188,8 @@ impl Guard {
             Error::TooDeep
         } else if let Some(field) = self.skipped_field.get() {
             Error::SkippedField(field)
+        } else if self.lacks_variant.get() && error == Error::Rejected {
+            Error::UnknownVariant
         } else {
             error
         }

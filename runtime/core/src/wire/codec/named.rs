@@ -63,7 +63,7 @@ fn encode<T: Serialize + ?Sized>(
         .with_human_readable();
     let value = guard.root().limit(value);
     value.serialize(&mut serializer).map_err(failed)?;
-    trial::note_shape(guard.shape.get());
+    trial::note_shape(trial::Shape::Named(guard.shape.get()));
     Ok(())
 }
 

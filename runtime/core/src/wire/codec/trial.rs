@@ -8,6 +8,9 @@
 //! their values. The others accept whatever they find (`deserialize_any`), so the result depends on
 //! the value. Each message with such a type gets a trial, which also encodes the decoded value, and
 //! compares its shape with that of the original.
+//!
+//! Postcard writes a variant as its number. Serde counts a variant with `#[serde(skip)]` only when it
+//! encodes, so each later variant decodes as the next one. The same comparison finds that.
 
 use std::{
     cell::{Cell, RefCell},
@@ -26,10 +29,19 @@ thread_local! {
     static UNPROVEN: RefCell<Vec<Key>> = const { RefCell::new(Vec::new()) };
     /// Whether `UNPROVEN` has a key. Most messages read only this.
     static IS_NEEDED: Cell<bool> = const { Cell::new(false) };
-    /// The shape of the last value that this thread has encoded in MessagePack.
-    static SHAPE: Cell<u64> = const { Cell::new(0) };
-    /// Whether a type has called `deserialize_any` since the trial began.
+    /// The shape of the last value that this thread has encoded.
+    static SHAPE: Cell<Shape> = const { Cell::new(Shape::Named(0)) };
+    /// Whether a type has needed a self-describing format since the trial began.
     static ACCEPTS_ANY: Cell<bool> = const { Cell::new(false) };
+}
+
+/// A summary of a value's structure, which must be the same after the value has been decoded.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Shape {
+    /// A hash of the types and names in a value in MessagePack.
+    Named(u64),
+    /// The sum of the numbers of the variants in a value in postcard.
+    Positional(u64),
 }
 
 /// Returns whether the value that this thread has just encoded needs a trial. The caller must then
@@ -50,7 +62,7 @@ pub(super) fn note_any() {
 }
 
 #[inline]
-pub(super) fn note_shape(shape: u64) {
+pub(super) fn note_shape(shape: Shape) {
     SHAPE.store(shape);
 }
 
@@ -89,6 +101,8 @@ pub enum Failed {
     },
     /// The bytes decode as another value.
     Changed,
+    /// The number of a variant decodes as another variant.
+    ShiftedVariant,
     /// Several variants of an untagged enum decode the same reply, and all but one drop it.
     RepeatedReply,
 }
@@ -111,6 +125,10 @@ impl std::fmt::Display for Failed {
             Self::Changed => f.write_str(
                 "it would arrive as another value, as if an earlier variant of an untagged enum \
                  fits too; give the enum a tag",
+            ),
+            Self::ShiftedVariant => f.write_str(
+                "a variant would arrive as another one, as if `#[serde(skip)]` has shifted its \
+                 number; declare skipped variants last",
             ),
             Self::RepeatedReply => f.write_str(
                 "an earlier variant of its untagged enum would take its reply; give the enum a tag",
@@ -143,11 +161,16 @@ pub fn run(
         let accepts_any = ACCEPTS_ANY.load();
         let reencode = decoded.map_err(|cause| Failed::Undecodable { cause, accepts_any })?;
 
+        let has_changed = || wire::ship(|_| 0, reencode) && SHAPE.load() != shape;
         if !accepts_any {
+            // No skipped variant can precede the first one.
+            if matches!(shape, Shape::Positional(1..)) && has_changed() {
+                return Err(Failed::ShiftedVariant);
+            }
             unproven.into_iter().for_each(Key::prove);
         } else if replies.has_repeats() {
             return Err(Failed::RepeatedReply);
-        } else if wire::ship(|_| 0, reencode) && SHAPE.load() != shape {
+        } else if has_changed() {
             return Err(Failed::Changed);
         }
         Ok(())
