@@ -1,13 +1,10 @@
 //! Prints names so that they cannot control a terminal, and reads them back.
 
+use treewarden_base::escape::is_visible;
+
 /// Returns whether a terminal only displays this character.
 pub(crate) fn is_plain(c: char) -> bool {
-    match c {
-        '\\' => false,
-        ' '..='~' => true,
-        // `escape_debug` leaves a combining accent alone if it follows a letter.
-        c => ['a', c].iter().collect::<String>().escape_debug().count() == 2,
-    }
+    c != '\\' && is_visible(c)
 }
 
 /// Returns a text on one line, with special characters escaped as in a Rust string.

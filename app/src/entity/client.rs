@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
+use treewarden_base::escape::escaped;
 use treewarden_persistence::actor::cbor;
 use treewarden_runtime::Criticality;
 
@@ -341,7 +342,7 @@ impl<E: DurableEntity> fmt::Debug for Entities<E> {
 
 impl<E: DurableEntity> fmt::Debug for EntityRef<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "EntityRef({}/{})", E::NAME, self.key.escape_debug())
+        write!(f, "EntityRef({}/{})", E::NAME, escaped(&self.key))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::escape::escaped;
 
 use super::{ENTITIES, QueueKind, Record, command_name, fingerprint, hash};
 use crate::base::Range;
@@ -84,7 +85,7 @@ impl Subject {
 
 impl fmt::Display for Subject {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} of {:?}", self.work.escape_debug(), self.target)
+        write!(f, "{} of {:?}", escaped(&self.work), self.target)
     }
 }
 

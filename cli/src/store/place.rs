@@ -4,6 +4,7 @@ use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use treewarden_base::escape::escaped;
 use treewarden_persistence::backup::{Backup, BackupError, Moment, Restored, StoreFiles};
 use treewarden_persistence::storage::Postgres;
 use treewarden_postgres::Address;
@@ -100,7 +101,7 @@ impl StoreLocation {
     fn in_postgres(url: &str, server: &str, schema: &str, name: &str) -> Self {
         let shown = match name {
             "" => format!("{server}, schema {schema}"),
-            _ => format!("{server}, schema {schema}, name {}", name.escape_debug()),
+            _ => format!("{server}, schema {schema}, name {}", escaped(name)),
         };
         Self::Postgres {
             url: url.into(),

@@ -1,6 +1,7 @@
 //! Makes the nodes' JSON log lines readable.
 
 use serde_json::{Map, Value};
+use treewarden_base::escape::is_visible;
 
 /// Returns the time, level, message and fields of a JSON line. Any other line is kept. Control
 /// characters are escaped, because a line can contain text from a client.
@@ -8,8 +9,7 @@ pub(crate) fn format(line: &str) -> String {
     let text = serde_json::from_str(line).ok().and_then(from_fields);
     let mut shown = String::new();
     for c in text.as_deref().unwrap_or(line).chars() {
-        // `escape_debug` leaves a combining accent alone if it follows a letter.
-        if matches!(c, ' '..='~' | '\t') || format!("a{c}").escape_debug().count() == 2 {
+        if c == '\t' || is_visible(c) {
             shown.push(c);
         } else {
             shown.extend(c.escape_debug());

@@ -32,6 +32,8 @@ pub mod drivers;
 pub mod duration;
 #[doc(hidden)]
 pub mod env;
+#[doc(hidden)]
+pub mod escape;
 #[cfg(feature = "join")]
 #[doc(hidden)]
 pub mod join;

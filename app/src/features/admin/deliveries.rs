@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use treewarden_base::escape::escaped;
 use treewarden_base::join::join_all;
 use treewarden_base::task;
 use treewarden_persistence::outbox::plumbing::now_ms;
@@ -243,7 +244,7 @@ async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
     let paused = admin.paused_ranges().await?;
     let mut lines = vec![format!("paused: {}", paused.len())];
     lines.extend(paused.into_iter().map(|(deliveries, ranges)| {
-        let name = deliveries.0.escape_debug();
+        let name = escaped(&deliveries.0);
         if ranges < deliveries.ranges().len() {
             format!("{name} (in {ranges} of {RANGES} ranges; repeat the pause or resume)")
         } else {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use treewarden_base::escape::escaped;
 use treewarden_runtime::{Action, Failure};
 
 use super::deliveries::action;
@@ -84,7 +85,7 @@ async fn list(admin: Arc<Admin>, _: String) -> Result<String, Failure> {
         } else {
             "suspect"
         };
-        let work = suspect.work.escape_debug();
+        let work = escaped(&suspect.work);
         format!(
             "{} {state}: {work} of {:?}, crashes: {}",
             suspect.id, suspect.target, suspect.crashes

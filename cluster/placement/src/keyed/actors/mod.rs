@@ -19,6 +19,7 @@ use tokio::{
     sync::oneshot::{self, error::TryRecvError},
     time::{Instant, sleep, timeout},
 };
+use treewarden_base::escape::escaped;
 use treewarden_base::{backoff, sync::MutexExt, task};
 use treewarden_cluster::internal::{OpenReplies, shortened};
 use treewarden_runtime::{
@@ -160,7 +161,7 @@ impl<M: Send + 'static> Actors<M> {
     }
 
     fn path_of(&self, key: &str) -> Arc<str> {
-        format!("/{}/{}", self.settings.name, shortened(key).escape_debug()).into()
+        format!("/{}/{}", self.settings.name, escaped(shortened(key))).into()
     }
 
     fn new_address(self: &Arc<Self>, key: &Arc<str>) -> Option<Address<M>> {
