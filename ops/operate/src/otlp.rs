@@ -179,7 +179,8 @@ fn header_map(pairs: &[(String, String)], source: &str) -> Result<HeaderMap, Str
     for (number, (name, value)) in (1..).zip(pairs) {
         let invalid = |part| format!("header {number} of {source} has an invalid {part}");
         let name = HeaderName::try_from(trimmed(name)).map_err(|_| invalid("name"))?;
-        let mut value = HeaderValue::try_from(trimmed(value)).map_err(|_| invalid("value"))?;
+        let mut value =
+            HeaderValue::from_bytes(trimmed(value).as_bytes()).map_err(|_| invalid("value"))?;
         value.set_sensitive(true);
         headers.append(name, value);
     }
@@ -209,5 +210,17 @@ fn roots(signal: Signal) -> Result<Vec<CertificateDer<'static>>, String> {
     match roots.map_err(|error| failed(&error))? {
         roots if roots.is_empty() => Err(failed(&"it contains no PEM certificate")),
         roots => Ok(roots),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn header_value_can_have_letters_beyond_ascii() {
+        let pairs = [("x-tenant".to_owned(), "Zürich".to_owned())];
+        let headers = header_map(&pairs, "the test").unwrap();
+        assert_eq!(headers["x-tenant"].as_bytes(), "Zürich".as_bytes());
     }
 }

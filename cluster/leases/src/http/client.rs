@@ -236,7 +236,8 @@ pub(super) fn with_secrets(
     headers: &[(&'static str, String)],
 ) -> Result<Builder, String> {
     for (name, value) in headers {
-        let mut value = HeaderValue::from_str(value).map_err(|error| format!("{name}: {error}"))?;
+        let mut value = HeaderValue::from_bytes(value.as_bytes())
+            .map_err(|error| format!("{name}: {error}"))?;
         value.set_sensitive(true);
         request = request.header(*name, value);
     }

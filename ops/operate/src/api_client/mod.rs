@@ -109,7 +109,10 @@ impl Client {
         let agent = self.agent()?;
         let mut request = Request::builder().uri(format!("{}{target}", self.address.base));
         if let Some(token) = self.token() {
-            request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
+            request = request.header(
+                header::AUTHORIZATION,
+                format!("Bearer {token}").into_bytes(),
+            );
         }
 
         let response = match json {
