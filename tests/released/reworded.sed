@@ -52,3 +52,8 @@ s/\(slow was stopped, but exited abnormally: killed\)"/\1; it was handling busy"
 
 # Cargo now stores a test three directories deeper.
 s/test\.ancestors()\.nth(2)/test.ancestors().nth(5)/
+
+# Rust and the crate `http` have changed these since.
+s/as_ever.contains("tokio::")/as_ever.contains("::runtime::task::")/
+s/contains("out of range"), "{error}"/contains("too large") || error.contains("out of range"), "{error}"/
+s/header("Idempotency-Key", \*value)/header("Idempotency-Key", value.as_bytes())/

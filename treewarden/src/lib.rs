@@ -367,6 +367,10 @@
 //! | `persistence`, `resilience` | `actors`, `tokio` | None, because they are always on |
 
 #![forbid(unsafe_code)]
+#![allow(
+    rustdoc::redundant_explicit_links,
+    reason = "an intra-doc link to a module would break without the module's feature"
+)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
 #[cfg(feature = "app-local")]

@@ -96,7 +96,8 @@ fn release_can_read_the_next_version_and_write_the_current_one() {
     let rolled_back: Prepared = reread(&Price { cents: 300 }).unwrap();
     assert_eq!(reread(&rolled_back), Ok(PriceV1 { euros: 3 }));
     let error = reread::<Prepared>(&Price { cents: u64::MAX }).unwrap_err();
-    assert!(error.contains("out of range"), "{error}");
+    let cause = u32::try_from(u64::MAX).unwrap_err().to_string();
+    assert!(error.contains(&cause), "{error}");
 }
 
 #[test]

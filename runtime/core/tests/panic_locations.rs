@@ -70,7 +70,7 @@ async fn actor_panic_is_reported_once_and_others_are_unchanged() {
 
     let as_ever = crash("actor", "full");
     assert!(
-        as_ever.contains("panicked at") && as_ever.contains("tokio::"),
+        as_ever.contains("panicked at") && as_ever.contains("::runtime::task::"),
         "{as_ever}"
     );
     let elsewhere = crash("thread", "1");

@@ -192,7 +192,7 @@ fn header_can_be_quoted_bare_or_absent() {
         let extract = async |values: &[&str]| {
             let mut request = axum::http::Request::builder();
             for value in values {
-                request = request.header("Idempotency-Key", *value);
+                request = request.header("Idempotency-Key", value.as_bytes());
             }
             let (mut parts, ()) = request.body(()).unwrap().into_parts();
             let key = IdempotencyKey::from_request_parts(&mut parts, &()).await;
