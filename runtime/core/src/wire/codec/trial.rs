@@ -163,7 +163,7 @@ pub fn run(
 
         let has_changed = || wire::ship(|_| 0, reencode) && SHAPE.load() != shape;
         if !accepts_any {
-            // No skipped variant can precede the first one.
+            // With a sum of 0, each variant is the first of its enum, so no number has shifted.
             if matches!(shape, Shape::Positional(1..)) && has_changed() {
                 return Err(Failed::ShiftedVariant);
             }
