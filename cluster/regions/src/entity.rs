@@ -12,7 +12,7 @@ use treewarden_cluster::remote::RemoteMessage;
 use treewarden_entities::{Entity, EntityContext, Key, ShardId};
 use treewarden_persistence::{Expected, Journal, Store};
 use treewarden_runtime::plumbing::guest;
-use treewarden_runtime::{AskError, Failure, Reply};
+use treewarden_runtime::{AskError, Failure, Reply, wire::codec};
 use treewarden_sharding::Stores;
 
 use crate::crdt::Replica;
@@ -93,8 +93,17 @@ impl<S: Replicated> ReplicatedEntity<S> {
         Ok(())
     }
 
-    /// Rejects a change that other regions could not reproduce by merging.
+    /// Rejects a change that would be read back as another state, or that other regions could not
+    /// reproduce by merging.
     fn check(&self, key: &S::Key, next: &S, record: &Record) -> Result<(), Failure> {
+        if self.nesting == Nesting::Limited {
+            codec::try_out(next).map_err(|cause| {
+                Failure::msg(format!(
+                    "rejected a change, because the state could not be read back: {cause}"
+                ))
+            })?;
+        }
+
         let mut merged = self.state.clone();
         merged.merge(next);
         if Record::new(key, &merged, self.nesting)? == *record {
@@ -180,7 +189,6 @@ impl<S: Replicated> Entity for ReplicatedEntity<S> {
                 return Ok(());
             }
             if is_local {
-                // This fails if other regions could not reproduce the change by merging.
                 self.check(key, &next, &record)?;
             }
             self.write(next, record).await?;

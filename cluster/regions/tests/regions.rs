@@ -464,3 +464,56 @@ async fn stored_state_beyond_the_nesting_limit_stays_usable() {
     // A new state of the same depth is refused.
     chains.ask(&2, |reply| (300, reply)).await.unwrap_err();
 }
+
+/// A state that only advances. In postcard, `Paid` would be read back as `Shipped`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Stage {
+    #[default]
+    New,
+    Confirmed,
+    #[serde(skip)]
+    #[expect(dead_code, reason = "it only shifts the later variants")]
+    Transient,
+    Paid,
+    Shipped,
+}
+
+impl Convergent for Stage {
+    fn merge(&mut self, other: &Self) {
+        *self = (*self).max(*other);
+    }
+}
+
+impl Replicated for Stage {
+    type Key = u64;
+    type Msg = (Stage, Reply<Stage>);
+
+    fn handle(
+        &mut self,
+        (stage, reply): Self::Msg,
+        cx: &mut Change<'_, Self>,
+    ) -> Result<(), Failure> {
+        self.merge(&stage);
+        cx.reply(reply, *self);
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn state_that_would_be_read_back_as_another_value_is_not_stored() {
+    let store = Store::open(disk().storage()).await.unwrap();
+    let system = System::new("eu");
+    let config = RegionsConfig::new("eu", ["eu", "us"]);
+    let regions = Regions::join(&system, node("world", "eu"), config)
+        .await
+        .unwrap();
+    let (orders, child) = regions.kind(ReplicatedKind::<Stage>::new("orders"), &store);
+    let tree = Supervisor::one_for_one("app").child(child);
+    let _tree = tree.start(&system).await.unwrap();
+    let advance = async |stage| orders.ask(&1, |reply| (stage, reply)).await;
+
+    assert_eq!(advance(Stage::Confirmed).await, Ok(Stage::Confirmed));
+    advance(Stage::Paid).await.unwrap_err();
+    advance(Stage::Shipped).await.unwrap_err();
+    assert_eq!(advance(Stage::New).await, Ok(Stage::Confirmed));
+}

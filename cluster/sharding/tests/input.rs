@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::{LinkCount, RemoteMessage};
 use treewarden_runtime::TellError;
 
-use crate::lab::{CounterMsg, Lab, PanicsWhenEncoded, SAFETY_NET, soon, until};
+use crate::lab::{CounterMsg, Lab, PanicsWhenEncoded, Priority, SAFETY_NET, soon, until};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_message_whose_encoder_panics_is_refused_and_does_not_stop_a_move() {
@@ -25,6 +25,17 @@ async fn a_message_whose_encoder_panics_is_refused_and_does_not_stop_a_move() {
     assert_eq!(until(async || lab.record.numbers(7, sender).pop()).await, 5);
     assert_eq!(a.figure("sharding_messages_lost_total", &[]), 1);
     assert_eq!(b.logged("without some messages"), 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn message_that_would_arrive_as_another_value_is_returned() {
+    let (_a, b) = Lab::calm().pair(SAFETY_NET).await;
+    for _ in 0..2 {
+        let told = soon(b.counters.tell(&7, CounterMsg::Set(Priority::Low))).await;
+        let Err(TellError::TooHeavy(CounterMsg::Set(Priority::Low))) = told else {
+            panic!("{told:?}");
+        };
+    }
 }
 
 /// The encoding of a message for a `Counter`: a tag, an assignment version, a key and a variant.

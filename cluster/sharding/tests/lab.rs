@@ -43,6 +43,18 @@ pub(crate) enum CounterMsg {
     /// Leaves the reply in the [`Record`], for the test to send.
     Defer(Reply<()>),
     Unencodable(PanicsWhenEncoded),
+    /// Its handler does nothing.
+    Set(Priority),
+}
+
+/// In postcard, `Low` would arrive as `High`.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Priority {
+    #[serde(skip)]
+    #[expect(dead_code, reason = "it only shifts the other variants")]
+    Unset,
+    Low,
+    High,
 }
 
 #[derive(Deserialize)]
@@ -151,7 +163,7 @@ impl Entity for Counter {
             CounterMsg::Where(reply) => reply.send(self.node.clone()),
             CounterMsg::Token(reply) => reply.send(cx.token().0),
             CounterMsg::Defer(reply) => self.record.0.lock().unwrap().deferred.push(reply),
-            CounterMsg::Unencodable(_) => {}
+            CounterMsg::Unencodable(_) | CounterMsg::Set(_) => {}
             CounterMsg::Hang => std::future::pending().await,
             CounterMsg::Nap => tokio::time::sleep(Duration::from_millis(1)).await,
         }

@@ -9,7 +9,9 @@ use std::{
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
-use treewarden_cluster::remote::{DEPTH_MAX, RemoteMessage, RemoteRef, from_message_pack};
+use treewarden_cluster::remote::{
+    CodecError, DEPTH_MAX, Payload, RemoteMessage, RemoteRef, from_message_pack,
+};
 use treewarden_runtime::{Actor, Failure};
 use treewarden_testkit::LogCapture;
 
@@ -303,6 +305,28 @@ async fn postcard_returns_only_the_variants_after_a_skipped_one() {
         collector.tell(unaffected()).await.unwrap();
         assert_eq!(soon(handled.recv()).await, Some(unaffected()));
     }
+}
+
+#[tokio::test]
+async fn postcard_checks_each_part_of_a_custom_encoding() {
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Numbered(Booking, u8);
+
+    impl RemoteMessage for Numbered {
+        const NAME: &'static str = "test/numbered";
+        const VERSION: u32 = 1;
+
+        fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
+            out.postcard(&self.0)?;
+            out.postcard(&self.1)
+        }
+    }
+
+    let node = start("a", &[]).await;
+    let receiver = node.remote(&node.id(), "collector");
+    let told = receiver.tell(Numbered(Booking::Deposit(5), 1)).await;
+    let error = told.unwrap_err().to_string();
+    assert!(error.contains("declare skipped variants last"), "{error}");
 }
 
 #[tokio::test]

@@ -89,6 +89,7 @@ pub fn ship<R>(export: Export, encode: impl FnOnce() -> R) -> R {
         }
     }
     let _restore = Restore(EXPORT.swap(Some(export)));
+    codec::trial::begin();
     encode()
 }
 

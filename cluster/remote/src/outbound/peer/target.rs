@@ -60,14 +60,10 @@ impl Target {
         context: Option<MessageContext>,
         note: Option<Note>,
     ) -> Result<Outgoing, CodecError> {
+        let site = self.peer.site;
         let bytes_max = self.peer.payload_bytes_max();
-        self.tried::<M>(message::encode(
-            message,
-            context,
-            note,
-            bytes_max,
-            self.peer.site,
-        )?)
+        let outgoing = message::encode(message, context, note, bytes_max, site)?;
+        tried::<M>(outgoing, site)
     }
 
     /// Encodes a message without a context. A small message is sent at once if it need not wait,
@@ -80,38 +76,18 @@ impl Target {
         otherwise: impl FnOnce(M, Result<Outgoing, CodecError>) -> R,
     ) -> R {
         let send = |short: &[u8]| {
-            let is_trusted = !trial::is_needed() || self.skips_trial();
-            if is_trusted && self.send_short(short) {
+            if !trial::is_needed() && self.send_short(short) {
                 Some(sent(short.len()))
             } else {
                 None
             }
         };
         let otherwise = |message, outgoing| match outgoing {
-            Ok(outgoing) => otherwise(message, self.tried::<M>(outgoing)),
+            Ok(outgoing) => otherwise(message, tried::<M>(outgoing, self.peer.site)),
             Err(error) => otherwise(message, Err(error)),
         };
         let bytes_max = self.peer.payload_bytes_max();
         message::encode_plain(message, bytes_max, self.peer.site, send, otherwise)
-    }
-
-    /// Returns whether the target is an endpoint, which reports undecodable messages itself. If so,
-    /// the current message no longer needs a trial.
-    #[inline]
-    fn skips_trial(&self) -> bool {
-        if self.key.is_endpoint {
-            trial::skip();
-        }
-        self.key.is_endpoint
-    }
-
-    /// Returns the message unless it fails its [trial](crate::outbound::trial).
-    #[inline]
-    fn tried<M: RemoteMessage>(&self, outgoing: Outgoing) -> Result<Outgoing, CodecError> {
-        if self.skips_trial() {
-            return Ok(outgoing);
-        }
-        tried::<M>(outgoing, self.peer.site)
     }
 
     /// The same actor on another lane.

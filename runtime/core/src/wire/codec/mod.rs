@@ -21,10 +21,11 @@ pub mod trial;
 use std::cell::Cell;
 
 use postcard::ser_flavors::Flavor;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 pub use self::error::{Error, describe};
-use self::{proven::Key, trial::Shape};
+use self::proven::Key;
+use super::Site;
 
 /// The deepest nesting that is encoded or decoded.
 pub const DEPTH_MAX: usize = 512;
@@ -40,6 +41,25 @@ const UNCHECKED_LEVELS: usize = 8;
 /// Encodes `value` into a new buffer.
 pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
     encode(value, Vec::new(), Purpose::Other)
+}
+
+/// Checks with a [`trial`] that `value` decodes as it is encoded.
+///
+/// # Errors
+///
+/// Returns the cause if the value fails to encode or fails its trial.
+pub fn try_out<T: Serialize + DeserializeOwned + 'static>(value: &T) -> Result<(), String> {
+    trial::begin();
+    let bytes = to_flavor(value, Vec::new()).map_err(|error| error.to_string())?;
+    if !trial::is_needed() {
+        return Ok(());
+    }
+
+    let decode = |bytes: &[u8]| -> Result<trial::Reencode, String> {
+        let value: T = from_bytes(bytes).map_err(|error| error.to_string())?;
+        Ok(Box::new(move || to_vec(&value).is_ok()))
+    };
+    trial::run(&bytes, Site::current(), decode).map_err(|failed| failed.to_string())
 }
 
 /// Encodes a message into `output`, and records whether it [needs a trial](trial::is_needed).
@@ -63,7 +83,7 @@ fn encode<T: Serialize + ?Sized, F: Flavor>(
     };
     let written = postcard::serialize_with_flavor(&guard.root().limit(value), output)
         .map_err(|error| guard.explain(error.into()))?;
-    trial::note_shape(Shape::Positional(guard.variant_sum.get()));
+    trial::note_variants(guard.variant_sum.get());
     Ok(written)
 }
 

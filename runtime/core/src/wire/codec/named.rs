@@ -37,6 +37,7 @@ pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
 pub fn to_tried_vec<T: Serialize + DeserializeOwned + 'static>(
     value: &T,
 ) -> Result<Vec<u8>, Error> {
+    trial::begin();
     let mut bytes = Vec::new();
     to_writer(value, &mut bytes)?;
 
@@ -63,7 +64,7 @@ fn encode<T: Serialize + ?Sized>(
         .with_human_readable();
     let value = guard.root().limit(value);
     value.serialize(&mut serializer).map_err(failed)?;
-    trial::note_shape(trial::Shape::Named(guard.shape.get()));
+    trial::note_names(guard.shape.get());
     Ok(())
 }
 

@@ -29,19 +29,34 @@ thread_local! {
     static UNPROVEN: RefCell<Vec<Key>> = const { RefCell::new(Vec::new()) };
     /// Whether `UNPROVEN` has a key. Most messages read only this.
     static IS_NEEDED: Cell<bool> = const { Cell::new(false) };
-    /// The shape of the last value that this thread has encoded.
-    static SHAPE: Cell<Shape> = const { Cell::new(Shape::Named(0)) };
+    /// The shape of the values that this thread has encoded since [`begin`].
+    static SHAPE: Cell<Shape> = const { Cell::new(Shape::EMPTY) };
     /// Whether a type has needed a self-describing format since the trial began.
     static ACCEPTS_ANY: Cell<bool> = const { Cell::new(false) };
 }
 
-/// A summary of a value's structure, which must be the same after the value has been decoded.
+/// A summary of a message's structure, which must be the same after the message has been decoded.
+///
+/// A message can consist of several values, such as the key of an entity and its command.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Shape {
-    /// A hash of the types and names in a value in MessagePack.
-    Named(u64),
-    /// The sum of the numbers of the variants in a value in postcard.
-    Positional(u64),
+struct Shape {
+    /// A hash of the types and names in its values in MessagePack.
+    names: u64,
+    /// The sum of the numbers of the variants in its values in postcard.
+    variants: u64,
+}
+
+impl Shape {
+    const EMPTY: Self = Self {
+        names: 0,
+        variants: 0,
+    };
+}
+
+/// Starts the shape of a new message.
+#[inline]
+pub(in crate::wire) fn begin() {
+    SHAPE.store(Shape::EMPTY);
 }
 
 /// Returns whether the value that this thread has just encoded needs a trial. The caller must then
@@ -61,8 +76,19 @@ pub(super) fn note_any() {
     ACCEPTS_ANY.store(true);
 }
 
+/// Adds a value in MessagePack to the shape of the current message.
 #[inline]
-pub(super) fn note_shape(shape: Shape) {
+pub(super) fn note_names(hash: u64) {
+    let mut shape = SHAPE.load();
+    shape.names = shape.names.wrapping_add(hash);
+    SHAPE.store(shape);
+}
+
+/// Adds a value in postcard to the shape of the current message.
+#[inline]
+pub(super) fn note_variants(sum: u64) {
+    let mut shape = SHAPE.load();
+    shape.variants = shape.variants.wrapping_add(sum);
     SHAPE.store(shape);
 }
 
@@ -161,17 +187,24 @@ pub fn run(
         let accepts_any = ACCEPTS_ANY.load();
         let reencode = decoded.map_err(|cause| Failed::Undecodable { cause, accepts_any })?;
 
-        let has_changed = || wire::ship(|_| 0, reencode) && SHAPE.load() != shape;
-        if !accepts_any {
-            // With a sum of 0, each variant is the first of its enum, so no number has shifted.
-            if matches!(shape, Shape::Positional(1..)) && has_changed() {
+        if accepts_any && replies.has_repeats() {
+            return Err(Failed::RepeatedReply);
+        }
+
+        // With a sum of 0, each variant is the first of its enum, so no number has shifted.
+        let may_have_changed = accepts_any || shape.variants > 0;
+        if may_have_changed && wire::ship(|_| 0, reencode) {
+            let decoded_shape = SHAPE.load();
+            if decoded_shape.variants != shape.variants {
                 return Err(Failed::ShiftedVariant);
             }
+            if accepts_any && decoded_shape.names != shape.names {
+                return Err(Failed::Changed);
+            }
+        }
+
+        if !accepts_any {
             unproven.into_iter().for_each(Key::prove);
-        } else if replies.has_repeats() {
-            return Err(Failed::RepeatedReply);
-        } else if has_changed() {
-            return Err(Failed::Changed);
         }
         Ok(())
     };
