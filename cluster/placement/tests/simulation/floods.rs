@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::ActorHandle;
-use treewarden_cluster::remote::{RemoteMessage, Window};
+use treewarden_cluster::remote::{RemoteMessage, RemoteRef, Window};
 use treewarden_placement::keyed::Keyed;
 use treewarden_runtime::{Actor, Context, Failure, Mailbox, Reply, SpawnOptions};
 
@@ -39,6 +39,8 @@ enum Msg {
     Item(usize),
     /// Tells the peer two items at once, and then replies.
     SendTwo(Reply<()>),
+    /// Delivers the request for this many items to the peer.
+    FetchByDelivery(usize),
 }
 
 impl RemoteMessage for Msg {
@@ -53,6 +55,8 @@ struct Log {
     handled: Vec<usize>,
     /// The number of further items for which their receiver asks for two more.
     refills: usize,
+    /// The receiver of a delivery, which a handle cannot send.
+    delivers_to: Option<RemoteRef<Msg>>,
 }
 
 struct Talker {
@@ -81,6 +85,10 @@ impl Actor for Talker {
                 if let Some(done) = done {
                     done.send(());
                 }
+            }
+            Msg::FetchByDelivery(count) => {
+                let peer = self.log.locked().delivers_to.clone().unwrap();
+                peer.deliver(Msg::Send(count, None)).await?;
             }
             Msg::FetchAtOnce(count) => self.peer.ask(|done| Msg::SendAtOnce(count, done)).await?,
             Msg::SendAtOnce(count, done) => {
@@ -222,6 +230,20 @@ fn asker_accepts_the_tells_that_precede_its_reply() {
     scene.tell(A, Msg::Fetch(MANY));
     scene.cluster.run_for(8 * SECOND);
     assert_eq!(scene.log.locked().handled, Vec::from_iter(0..MANY));
+}
+
+#[test]
+fn sender_of_a_delivery_accepts_the_tells_that_precede_its_acknowledgement() {
+    let mut scene = Scene::new();
+    scene.spawn(A, B);
+    scene.spawn(B, A);
+    let host = scene.cluster.program(B.machine).node.id();
+    let receiver = scene.cluster.program(A.machine).node.remote(&host, B.name);
+    scene.log.locked().delivers_to = Some(receiver);
+
+    scene.tell(A, Msg::FetchByDelivery(MANY));
+    scene.cluster.run_for(8 * SECOND);
+    assert!(scene.log.locked().handled.iter().copied().eq(0..MANY));
 }
 
 #[test]

@@ -19,7 +19,7 @@ use tokio::{
     sync::oneshot,
     time::{Instant, sleep, timeout_at},
 };
-use treewarden_runtime::{AskError, MessageContext};
+use treewarden_runtime::{AskError, MessageContext, plumbing::waits::Reporting};
 
 use super::Waiting;
 use crate::{
@@ -296,7 +296,7 @@ async fn attempt(
         }
     }
 
-    let outcome = timeout_at(deadline, answer).await;
+    let outcome = timeout_at(deadline, Reporting::new(answer, &**target)).await;
     drop(in_flight);
     match outcome {
         Ok(Ok(Ok(_acknowledged))) => Ok(()),
