@@ -437,8 +437,7 @@ impl ClusterGroups {
 
     /// Waits until the tells that any node has accepted for a member of a group are in its mailbox.
     pub(crate) async fn flush_tells<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
-        let names = vec![self.target_of(actor)];
-        flush(&self.directory, Some(names), Awaiting::Arrival).await;
+        self.flush_tells_to(self.target_of(actor)).await;
     }
 
     /// Returns whether the links hold messages for a member of a group.
@@ -454,6 +453,25 @@ impl ClusterGroups {
         actor: &ActorRef<M>,
     ) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         self.finish_calls_to(self.target_of(actor))
+    }
+
+    /// Announces that a singleton accepts no further buffered tell, and waits until the earlier ones
+    /// are in its mailbox. Limit the time.
+    #[doc(hidden)]
+    pub fn flush_buffered_tells<M: RemoteMessage>(
+        &self,
+        singleton: &ActorRef<M>,
+    ) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        self.announce_singleton_stop(singleton);
+        self.flush_tells_to(self.target_of(singleton))
+    }
+
+    fn flush_tells_to(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(flush(
+            &self.directory,
+            Some(vec![target]),
+            Awaiting::Arrival,
+        ))
     }
 
     fn finish_calls_to(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {

@@ -363,9 +363,16 @@ impl NameHolder {
         let host = host_of(actor);
         let has_work = || has_work(actor);
         let mut task_wait = TaskWait::default();
+        let has_tasks = || host.as_ref().is_some_and(has_tasks);
         let finished = async {
             groups.finish_calls(actor).await;
-            while !task_wait.is_over(has_work, || host.as_ref().is_some_and(has_tasks)) {
+            while !task_wait.is_over(has_work, has_tasks) {
+                sleep(DRAIN_CHECK_INTERVAL).await;
+            }
+
+            // If the singleton has no successor, other nodes have sent their buffered tells here.
+            groups.flush_buffered_tells(actor).await;
+            while !task_wait.is_over(has_work, has_tasks) {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
         };

@@ -607,6 +607,31 @@ fn buffered_tells_do_not_go_to_an_old_holder_that_runs_its_stop() {
 }
 
 #[test]
+fn old_holder_waits_for_the_buffered_tells_that_are_on_their_way() {
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST, 1]);
+
+    // This opens the link of the tells. A stall would make its dial fail.
+    let singleton = scene.cluster.program(1).node.groups().named("z");
+    let count = async move |_| singleton.ask(Msg::Count).await;
+    assert_eq!(scene.cluster.on(1, count), Ok(0));
+
+    scene.send_late_jobs(1, 5);
+    scene.send_late_jobs(0, 0);
+    let tree = scene.cluster.program(FIRST).tree.clone();
+    let stopping = async move { tree.terminate_child("z").await.unwrap() };
+    let stopping = scene.cluster.spawn(FIRST, stopping);
+
+    // The last successor withdraws, and its tells are delayed until the old holder's backlog is done.
+    scene.cluster.run_for(4 * SECOND);
+    assert_eq!(scene.log.locked().jobs, 1);
+    scene.cluster.stall_links_for(1, SECOND);
+    scene.terminate(1, "z");
+
+    scene.cluster.join(stopping);
+    scene.assert_handled(1, 5);
+}
+
+#[test]
 fn ask_with_a_timeout_expires_behind_buffered_tells() {
     let mut scene = Scene::with_worker_on(NEXT);
     scene.mailbox = || Mailbox::bounded(4);
