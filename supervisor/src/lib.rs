@@ -110,7 +110,7 @@
 //! - A shutdown interrupts a start in progress when it is that child's turn to stop.
 //! - `which_children` lists in start order.
 //! - Time is measured exactly instead of in whole seconds ([`Resolution`]).
-//! - A dynamic child that declines its restart is removed.
+//! - A dynamic child that declines its restart is removed, which OTP does only since release 27.
 //!
 //! # Features
 //!

@@ -3,8 +3,7 @@
 //!
 //! A child whose ID is in the new list gets the new specification, which applies from its next
 //! exit. A new child is added but not started. A child that is not in the list is unchanged. The
-//! start order follows the list, and unlisted children come last in their previous order. OTP
-//! reverses the unlisted children, which appears to be an oversight and is not copied.
+//! start order follows the list, and unlisted children come last in their previous order.
 
 use std::collections::HashSet;
 use std::sync::Arc;
