@@ -58,7 +58,7 @@ async fn log_explains_why_messages_were_not_sent() {
 }
 
 #[tokio::test]
-async fn update_of_names_for_a_node_that_is_leaving_is_no_warning() {
+async fn update_of_names_for_a_node_that_is_leaving_is_no_loss() {
     let log = LogCapture::start(Level::WARN);
     let (a, b) = start_linked().await;
 
@@ -67,9 +67,10 @@ async fn update_of_names_for_a_node_that_is_leaving_is_no_warning() {
     until("the link has ended", || !a.links().status(&b.id()).is_open).await;
 
     // Anti-entropy keeps sending to the member.
-    let unsent = || a.counters().count(LinkCount::MessagesUnsent);
-    let before = unsent();
-    until("a message was not sent", || unsent() > before).await;
+    let dials = || a.counters().count(LinkCount::DialsFailed);
+    let before = dials();
+    until("a dial has failed", || dials() > before + 1).await;
+    assert_eq!(a.counters().count(LinkCount::MessagesUnsent), 0);
     let warned = format!("{log:?}");
     assert!(!warned.contains("there is no link"), "{warned}");
 }

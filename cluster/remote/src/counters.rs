@@ -9,12 +9,43 @@ use std::{
     time::Duration,
 };
 
+use tokio::time::Instant;
 use treewarden_membership::swim::NodeId;
 
 use super::frame::Refusal;
 
-/// The shortest time between two warnings about messages that one node could not decode.
+/// The shortest time between two warnings about the same problem.
 pub(crate) const WARNING_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Limits a warning to one for each message type in a [`WARNING_INTERVAL`], so that a frequent type
+/// does not hide the others.
+#[derive(Default)]
+pub(crate) struct WarningLimit {
+    /// A program has few message types, and their names are constants.
+    recent: Vec<Warned>,
+}
+
+struct Warned {
+    message_type: &'static str,
+    at: Instant,
+}
+
+impl WarningLimit {
+    /// Returns whether the caller should log its warning now.
+    pub(crate) fn admits(&mut self, message_type: &'static str) -> bool {
+        let recent = &mut self.recent;
+        recent.retain(|warned| warned.at.elapsed() < WARNING_INTERVAL);
+        if recent
+            .iter()
+            .any(|warned| warned.message_type == message_type)
+        {
+            return false;
+        }
+        let at = Instant::now();
+        recent.push(Warned { message_type, at });
+        true
+    }
+}
 
 /// A counter of a node's links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -38,6 +69,7 @@ pub enum LinkCount {
     FramesTooSlow,
     /// Queued messages that had not been written when their link was lost or failed to connect,
     /// that exceeded the size limit of a new peer, or that the peer had not read when it shut down.
+    /// They do not count if the link has carried only Treewarden's own protocols, which repeat them.
     MessagesUnsent,
     /// Messages that the peer did not accept.
     MessagesNacked,

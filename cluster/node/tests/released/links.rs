@@ -16,7 +16,8 @@ use tokio::{
 use treewarden_cluster::{
     membership::{BootUid, NodeId, NodeName},
     remote::{
-        Directory, LinkConfig, LinkIdentity, LinkKeys, Links, Location, RemoteMessage,
+        Directory, LinkConfig, LinkCount, LinkIdentity, LinkKeys, Links, Location, OpenRefusal,
+        RemoteAskError, RemoteMessage,
         frame::{Decoder, FRAME_BYTES_MAX, Frame, Welcome, WireContext},
     },
     transport::{BINDING_BYTES, Tcp},
@@ -75,6 +76,59 @@ impl Peer {
     fn new(stream: TcpStream) -> Self {
         let decoder = Decoder::new();
         Self { stream, decoder }
+    }
+
+    /// Connects to a current node, and completes the handshake.
+    async fn dial(b: &Links) -> Self {
+        let mut a = Peer::new(TcpStream::connect(b.local_addr()).await.unwrap());
+        a.say(&Frame::Hello(hello())).await;
+        let said = postcard::to_vec(&hello()).unwrap();
+        let (body, theirs) = a
+            .hear(|frame| match frame {
+                Frame::Welcome { body, proof } => Some((body.to_vec(), proof.to_vec())),
+                _ => None,
+            })
+            .await;
+        let welcome: Welcome = postcard::from_bytes(&body).unwrap();
+        assert_eq!(welcome.protocol, 2, "the only one that it speaks");
+        assert_eq!(theirs.len(), 40);
+        a.say(&Frame::Confirm {
+            proof: &proof("dialer", &said, &body),
+        })
+        .await;
+        a
+    }
+
+    /// Accepts the link of a current node, and completes the handshake.
+    async fn accept(listener: &TcpListener) -> Self {
+        let mut a = Peer::new(listener.accept().await.unwrap().0);
+        let said = a
+            .hear(|frame| match frame {
+                Frame::Hello(hello) => {
+                    assert!(
+                        (hello.protocol_min..=hello.protocol_max).contains(&2),
+                        "{hello:?}"
+                    );
+                    Some(postcard::to_vec(hello).unwrap())
+                }
+                _ => None,
+            })
+            .await;
+        let welcome = Welcome {
+            protocol: 2,
+            message_bytes_max: 64 << 20,
+            challenge: [8; 32],
+        };
+        let body = postcard::to_vec(&welcome).unwrap();
+        let mine = proof("acceptor", &said, &body);
+        a.say(&Frame::Welcome {
+            body: &body,
+            proof: &mine,
+        })
+        .await;
+        a.hear(|frame| matches!(frame, Frame::Confirm { .. }).then_some(()))
+            .await;
+        a
     }
 
     async fn say(&mut self, frame: &Frame<'_>) {
@@ -163,23 +217,7 @@ async fn released_node_can_tell_ask_and_monitor_a_current_node() {
     let system = System::new("b");
     b.expose("sum", &system.spawn(Adder(0))).unwrap();
 
-    let mut a = Peer::new(TcpStream::connect(b.local_addr()).await.unwrap());
-    a.say(&Frame::Hello(hello())).await;
-    let said = postcard::to_vec(&hello()).unwrap();
-    let (body, theirs) = a
-        .hear(|frame| match frame {
-            Frame::Welcome { body, proof } => Some((body.to_vec(), proof.to_vec())),
-            _ => None,
-        })
-        .await;
-    let welcome: Welcome = postcard::from_bytes(&body).unwrap();
-    assert_eq!(welcome.protocol, 2, "the only one that it speaks");
-    assert_eq!(theirs.len(), 40);
-    a.say(&Frame::Confirm {
-        proof: &proof("dialer", &said, &body),
-    })
-    .await;
-
+    let mut a = Peer::dial(&b).await;
     let channel = 1;
     let target = "sum";
     a.say(&Frame::Open {
@@ -246,34 +284,7 @@ async fn current_node_sends_only_known_frames_to_a_released_node() {
         sum.ask(Sum::Total).timeout(SAFETY_NET).await
     });
 
-    let mut a = Peer::new(listener.accept().await.unwrap().0);
-    let said = a
-        .hear(|frame| match frame {
-            Frame::Hello(hello) => {
-                assert!(
-                    (hello.protocol_min..=hello.protocol_max).contains(&2),
-                    "{hello:?}"
-                );
-                Some(postcard::to_vec(hello).unwrap())
-            }
-            _ => None,
-        })
-        .await;
-    let welcome = Welcome {
-        protocol: 2,
-        message_bytes_max: 64 << 20,
-        challenge: [8; 32],
-    };
-    let body = postcard::to_vec(&welcome).unwrap();
-    let mine = proof("acceptor", &said, &body);
-    a.say(&Frame::Welcome {
-        body: &body,
-        proof: &mine,
-    })
-    .await;
-    a.hear(|frame| matches!(frame, Frame::Confirm { .. }).then_some(()))
-        .await;
-
+    let mut a = Peer::accept(&listener).await;
     let channel = a
         .hear(|frame| match frame {
             Frame::Open {
@@ -317,4 +328,59 @@ async fn current_node_sends_only_known_frames_to_a_released_node() {
     .await;
     assert_eq!(asked.await.unwrap(), Ok(40));
     b.shutdown().await;
+}
+
+#[tokio::test]
+async fn released_node_gets_one_refusal_for_all_messages_of_a_channel() {
+    let b = links(id("b", 2), Location::Unknown).await;
+    let mut a = Peer::dial(&b).await;
+    let channel = 1;
+    a.say(&Frame::Open {
+        channel,
+        target: "sum",
+        message: Sum::NAME,
+        version: Sum::VERSION,
+    })
+    .await;
+    a.hear(|frame| matches!(frame, Frame::OpenRefused { .. }).then_some(()))
+        .await;
+
+    // The sender has already failed these messages, so the new actor must not get them.
+    let system = System::new("b");
+    let adder = system.spawn(Adder(0));
+    b.expose("sum", &adder).unwrap();
+    for payload in [&[0, 40], &[0, 2]] {
+        a.say(&Frame::Tell { channel, payload }).await;
+    }
+    a.say(&Frame::Close { channel }).await;
+    a.hear(|frame| matches!(frame, Frame::Closed { .. }).then_some(()))
+        .await;
+
+    assert_eq!(adder.ask(Sum::Total).await, Ok(0));
+    assert_eq!(b.counters().count(LinkCount::MessagesMisdirected), 2);
+}
+
+#[tokio::test]
+async fn one_refusal_of_a_released_node_fails_all_messages_of_a_channel() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let b = links(id("b", 2), Location::At(listener.local_addr().unwrap())).await;
+    let sum = b.remote::<Sum>(&id("a", 1), "sum");
+    sum.try_tell(Sum::Add(40)).unwrap();
+    sum.try_tell(Sum::Add(2)).unwrap();
+
+    let reason = OpenRefusal::UnknownTarget;
+    let refuse = async {
+        let mut a = Peer::accept(&listener).await;
+        let open = |frame: &Frame<'_>| match frame {
+            Frame::Open { channel, .. } => Some(*channel),
+            _ => None,
+        };
+        let channel = a.hear(open).await;
+        a.say(&Frame::OpenRefused { channel, reason }).await;
+        a
+    };
+    let (asked, _a) = tokio::join!(biased; sum.ask(Sum::Total).timeout(SAFETY_NET), refuse);
+
+    assert_eq!(asked, Err(RemoteAskError::NotOpened(reason)));
+    assert_eq!(b.counters().count(LinkCount::MessagesNacked), 3);
 }

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use treewarden_cluster::remote::LinkCount;
 use treewarden_test_support::seeds::for_seeds;
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
+use super::warnings::Warnings;
 
 const MACHINES: usize = 5;
 /// The last one exceeds both the default shutdown timeout and the node's wait for an election.
@@ -138,4 +140,49 @@ fn one_singleton_runs_and_is_found_through_random_histories() {
         }
         history.shrink_to_one_candidate();
     });
+}
+
+#[test]
+fn rolling_restarts_report_no_lost_messages() {
+    const LOSSES: [LinkCount; 5] = [
+        LinkCount::MessagesUnsent,
+        LinkCount::MessagesNacked,
+        LinkCount::MessagesMisdirected,
+        LinkCount::MessagesRefused,
+        LinkCount::MessagesDiscarded,
+    ];
+    for_seeds(4, |seed| {
+        let warnings = Warnings::collect();
+        let mut history = History::new(seed);
+        (0..MACHINES).for_each(|machine| history.start(machine));
+        history.cluster.until_serving();
+
+        for machine in history.shuffled(history.cluster.nodes()) {
+            let nodes = history.cluster.nodes().into_iter();
+            let nodes = Vec::from_iter(nodes.map(|one| history.cluster.program(one).node.clone()));
+            history.stop(machine);
+            history.start(machine);
+            history.cluster.until_serving();
+
+            for node in nodes {
+                for loss in LOSSES {
+                    assert_eq!(node.counters().count(loss), 0, "{loss:?} of {}", node.id());
+                }
+            }
+        }
+        assert_eq!(warnings.with("were not sent"), [""; 0]);
+    });
+}
+
+#[test]
+fn member_that_only_gossips_is_not_dialed() {
+    let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+    cluster.start(0, Kind::Candidate);
+    cluster.start(1, Kind::Watcher);
+    cluster.until_serving();
+
+    let node = cluster.program(0).node.clone();
+    let before = node.counters().count(LinkCount::DialsFailed);
+    cluster.run_for(30 * SECOND);
+    assert_eq!(node.counters().count(LinkCount::DialsFailed), before);
 }

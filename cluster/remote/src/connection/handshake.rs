@@ -41,8 +41,9 @@ use crate::{
 };
 use treewarden_membership::swim::{BootUid, NodeId, NodeName};
 
-/// The newest version of the link protocol that this crate supports.
-pub const PROTOCOL: u8 = 2;
+/// The newest version of the link protocol that this crate supports. Version 2 refused a channel
+/// with all its messages, whereas version 3 [refuses each message](Frame::OpenRefused).
+pub const PROTOCOL: u8 = 3;
 /// The oldest version of the link protocol that this crate supports. Version 1 could not batch
 /// messages in one frame.
 pub const PROTOCOL_MIN: u8 = 2;
@@ -67,6 +68,15 @@ pub(crate) struct Greeted {
     pub(crate) message_bytes_max: usize,
     /// The peer has sent all its messages after this time.
     pub(crate) opened_at: Instant,
+    /// The newest protocol version that both sides support.
+    protocol: u8,
+}
+
+impl Greeted {
+    /// Returns whether a [`Frame::OpenRefused`] on this link applies to only one message.
+    pub(crate) fn refuses_each_message(&self) -> bool {
+        self.protocol >= 3
+    }
 }
 
 /// The dialer of an incoming link.
@@ -194,6 +204,7 @@ async fn dial_untimed(
         decoder,
         message_bytes_max: welcome.message_bytes_max as usize,
         opened_at,
+        protocol: welcome.protocol,
     })
 }
 
@@ -212,19 +223,22 @@ async fn accept_untimed(
         _ = stopped(stop) => return Err(refuse(connection.writer, Refusal::Busy).await),
     };
     let judged = match first {
-        Ok(Frame::Hello(hello)) => judge_hello(&hello, local, connection.identity.as_ref())
-            .map(|caller| (caller, encoded(&hello), hello.message_bytes_max as usize)),
+        Ok(Frame::Hello(hello)) => {
+            judge_hello(&hello, local, connection.identity.as_ref()).map(|caller| (caller, hello))
+        }
         // A peer that sends something else gets a refusal. After an I/O error, none could be sent.
         Ok(_) | Err(LinkError::Frame(_)) => Err(Refusal::NotAHandshake),
         Err(error) => return Err(error),
     };
-    let (caller, hello_bytes, message_bytes_max) = match judged {
+    let (caller, hello) = match judged {
         Ok(judged) => judged,
         Err(reason) => return Err(refuse(connection.writer, reason).await),
     };
+    let hello_bytes = encoded(&hello);
+    let message_bytes_max = hello.message_bytes_max as usize;
 
     let welcome = Welcome {
-        protocol: PROTOCOL,
+        protocol: PROTOCOL.min(hello.protocol_max),
         message_bytes_max: local.message_bytes_max as u32,
         challenge: random()?,
     };
@@ -265,6 +279,7 @@ async fn accept_untimed(
         decoder,
         message_bytes_max,
         opened_at,
+        protocol: welcome.protocol,
     };
     Ok((greeted, caller))
 }

@@ -152,7 +152,11 @@ pub enum Frame<'a> {
         /// The reason for the rejection.
         reason: Nack,
     },
-    /// Reports that a channel was not opened. Messages that were sent on it are dropped.
+    /// Reports that a channel was not opened.
+    ///
+    /// From protocol version 3 on, one frame refuses one message, starting with the channel's first.
+    /// The acceptor tries to open the channel again for each further message. In version 2, one frame
+    /// refuses all messages of the channel.
     OpenRefused {
         /// The number of the channel.
         channel: u32,

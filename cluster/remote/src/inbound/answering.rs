@@ -5,7 +5,7 @@ use std::sync::{
     atomic::{AtomicBool, Ordering},
 };
 
-use tokio::{sync::Notify, time::Instant};
+use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
     AskError,
@@ -28,7 +28,7 @@ use crate::{
         pipe::{HasQueue, Pipe},
         queue::Queue,
     },
-    counters::{InHand, LinkCount, LinkCounters, WARNING_INTERVAL},
+    counters::{InHand, LinkCount, LinkCounters, WarningLimit},
     credit::Window,
     frame::{FRAGMENT_BYTES, Frame, NoAnswer, SHARED_CHANNEL},
     message::error_to_wire,
@@ -46,8 +46,7 @@ pub(crate) struct Answering {
     site: Site,
     /// It is dropped with the link, which marks the link's replies as abandoned.
     asker: Arc<()>,
-    /// When an undecodable message was last logged.
-    warned_at: Mutex<Option<Instant>>,
+    undecodable_warnings: Mutex<WarningLimit>,
     window: Window,
     /// The largest message that this node accepts, in bytes.
     pub(super) message_bytes_max: usize,
@@ -85,7 +84,7 @@ impl Answering {
             exposures: environment.exposures.clone(),
             site: environment.site,
             asker: Arc::default(),
-            warned_at: Mutex::default(),
+            undecodable_warnings: Mutex::default(),
             window: config.window,
             message_bytes_max: config.message_bytes_max,
             answer_bytes_max: message_bytes_max,
@@ -123,19 +122,21 @@ impl Answering {
         &self.counters
     }
 
-    /// Logs why a message for the actor at `receiver` failed to decode, at most once in an interval.
-    pub(crate) fn log_undecodable(&self, receiver: &str, error: &CodecError) {
-        let mut warned_at = self.warned_at.locked();
-        if warned_at.is_some_and(|at| at.elapsed() < WARNING_INTERVAL) {
+    /// Logs why a message for the actor at `receiver` failed to decode, at a limited rate.
+    pub(crate) fn log_undecodable(
+        &self,
+        receiver: &str,
+        message_type: &'static str,
+        error: &CodecError,
+    ) {
+        if !self.undecodable_warnings.locked().admits(message_type) {
             return;
         }
-        *warned_at = Some(Instant::now());
-        drop(warned_at);
 
         // The cause can quote a value of any length from the message.
         let error: String = error.to_string().chars().take(500).collect();
         tracing::warn!(
-            sender = %self.caller, receiver, error,
+            sender = %self.caller, receiver, message_type, error,
             "failed to decode a message from another node; it was not handled"
         );
     }

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     counters::LinkCount,
-    credit::Overrun,
+    credit::{Overrun, Window},
     error::LinkError,
     frame::{Frame, Messages, OpenRefusal, WireContext, varint},
     message::is_of_application,
@@ -19,7 +19,27 @@ use crate::{
 /// the default limit can open before it reads the refusals.
 const REFUSED_CHANNELS_MAX: usize = 1 << 20;
 
-/// A channel that was not refused.
+/// A channel that the dialer has opened and not closed yet.
+pub(super) enum IncomingChannel {
+    Open(OpenChannel),
+    Refused(Box<RefusedChannel>),
+}
+
+/// A channel without a receiver, whose messages are dropped and counted.
+pub(super) struct RefusedChannel {
+    target: String,
+    message: String,
+    version: u32,
+    /// The credit that the sender has spent on the dropped messages.
+    spent: Window,
+}
+
+const NOTHING: Window = Window {
+    messages: 0,
+    bytes: 0,
+};
+
+/// A channel that delivers its messages to an actor or an endpoint.
 pub(super) struct OpenChannel {
     pub(super) inbound: Box<dyn Inbound>,
     /// Whether it carries the application's messages to an actor.
@@ -60,13 +80,13 @@ impl OwnedContext {
 impl InboundLink<'_> {
     /// Removes a channel. A close in the middle of a fragmented message means that the channel was
     /// refused, so the partial message is discarded.
-    pub(super) fn close(&mut self, channel: u32) -> Option<Option<OpenChannel>> {
+    pub(super) fn close(&mut self, channel: u32) -> Option<IncomingChannel> {
         if self.messages.forget(&channel) {
             let counters = &self.answering.counters;
             counters.add(LinkCount::MessagesMisdirected, 1);
         }
         let removed = self.channels.remove(&channel.into());
-        self.refused_channels -= usize::from(matches!(removed, Some(None)));
+        self.refused_channels -= usize::from(matches!(removed, Some(IncomingChannel::Refused(_))));
         removed
     }
 
@@ -93,9 +113,13 @@ impl InboundLink<'_> {
             None => Ok(()),
             Some((payload, context)) => {
                 let context = context.as_ref().map(OwnedContext::as_wire);
-                self.deliver_by(channel, 1, |open| {
-                    open.deliver_long(payload, context.as_ref())
-                })
+                let bytes = payload.len();
+                self.deliver_by(
+                    channel,
+                    1,
+                    || bytes,
+                    |open| open.deliver_long(payload, context.as_ref()),
+                )
             }
         }
     }
@@ -106,7 +130,8 @@ impl InboundLink<'_> {
         payload: &[u8],
         context: Option<&WireContext<'_>>,
     ) -> Result<(), LinkError> {
-        self.deliver_by(channel, 1, |open| open.deliver(payload, context))
+        let bytes = || payload.len();
+        self.deliver_by(channel, 1, bytes, |open| open.deliver(payload, context))
     }
 
     /// Delivers the messages of a frame that several channels share.
@@ -123,34 +148,77 @@ impl InboundLink<'_> {
         Ok(())
     }
 
+    /// Passes the channel to `deliver`, or refuses its messages. `bytes` returns their total size.
     pub(super) fn deliver_by(
         &mut self,
         channel: u32,
         messages: usize,
+        bytes: impl FnOnce() -> usize,
         deliver: impl FnOnce(&mut dyn Inbound) -> Result<Option<Forwarding>, Overrun>,
     ) -> Result<(), LinkError> {
         self.answering.pipe.note_read(messages);
-        match self.channels.get_mut(&channel.into()) {
-            Some(Some(open)) => {
-                if let Some(successor) = open.inbound.follow_name() {
-                    open.inbound = successor;
-                }
-                match deliver(&mut *open.inbound) {
-                    Ok(None) => {}
-                    Ok(Some(forwarding)) if open.is_of_application => {
-                        self.forwarders.spawn(forwarding);
-                    }
-                    Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
-                    Err(_overrun) => return Err(LinkError::Rules("it exceeded its credit")),
-                }
-            }
-            Some(None) => self
-                .answering
-                .counters
-                .add(LinkCount::MessagesMisdirected, messages as u64),
+        if self.refused_channels > 0
+            && let Some(IncomingChannel::Refused(_)) = self.channels.get(&channel.into())
+        {
+            self.open_or_refuse(channel, messages, bytes());
+        }
+
+        let open = match self.channels.get_mut(&channel.into()) {
+            Some(IncomingChannel::Open(open)) => open,
+            Some(IncomingChannel::Refused(_)) => return Ok(()),
             None => return Err(LinkError::Rules("it sent on a channel that is not open")),
+        };
+        if let Some(successor) = open.inbound.follow_name() {
+            open.inbound = successor;
+        }
+        match deliver(&mut *open.inbound) {
+            Ok(None) => {}
+            Ok(Some(forwarding)) if open.is_of_application => {
+                self.forwarders.spawn(forwarding);
+            }
+            Ok(Some(forwarding)) => drop(self.tasks.spawn(forwarding)),
+            Err(_overrun) => return Err(LinkError::Rules("it exceeded its credit")),
         }
         Ok(())
+    }
+
+    /// Opens a refused channel if it has a receiver by now, and otherwise refuses these messages.
+    #[cold]
+    fn open_or_refuse(&mut self, channel: u32, messages: usize, bytes: usize) {
+        if !self.refuses_each_message {
+            let counters = &self.answering.counters;
+            return counters.add(LinkCount::MessagesMisdirected, messages as u64);
+        }
+
+        let Some(IncomingChannel::Refused(mut refused)) = self.channels.remove(&channel.into())
+        else {
+            unreachable!("the caller has found the refused channel");
+        };
+        self.refused_channels -= 1;
+
+        let RefusedChannel {
+            target,
+            message,
+            version,
+            spent,
+        } = &mut *refused;
+        let entry = match self.connect(channel, target, message, *version, *spent) {
+            Ok(open) => IncomingChannel::Open(open),
+            Err(reason) => {
+                let counters = &self.answering.counters;
+                counters.add(LinkCount::MessagesMisdirected, messages as u64);
+                for _ in 0..messages {
+                    self.answering.send(&Frame::OpenRefused { channel, reason });
+                }
+
+                // Only a sender that ignores its credit can reach the largest number.
+                spent.messages = spent.messages.saturating_add(messages as u32);
+                spent.bytes += bytes as u64;
+                self.refused_channels += 1;
+                IncomingChannel::Refused(refused)
+            }
+        };
+        self.channels.insert(channel.into(), entry);
     }
 
     pub(super) fn open(
@@ -164,36 +232,61 @@ impl InboundLink<'_> {
             return Err(LinkError::Rules("it does not close its refused channels"));
         }
 
-        let is_full = self.channels.len() - self.refused_channels >= self.config.channels_max;
-        let answering = self.answering.clone();
-        let opened = match self.exposures.find_for(target, message, version) {
-            _ if is_full => {
-                self.report_limit("channels");
-                Err(OpenRefusal::TooManyChannels)
+        let entry = match self.connect(channel, target, message, version, NOTHING) {
+            Ok(open) => IncomingChannel::Open(open),
+            Err(reason) => {
+                tracing::debug!(target, message, version, ?reason, "a channel was refused");
+                if !self.refuses_each_message {
+                    self.answering.send(&Frame::OpenRefused { channel, reason });
+                }
+                self.refused_channels += 1;
+                IncomingChannel::Refused(Box::new(RefusedChannel {
+                    target: target.to_owned(),
+                    message: message.to_owned(),
+                    version,
+                    spent: NOTHING,
+                }))
+            }
+        };
+        match self.channels.insert(channel.into(), entry) {
+            None => Ok(()),
+            Some(_) => Err(LinkError::Rules("it opened a channel twice")),
+        }
+    }
+
+    /// Connects a channel to the actor or the endpoint that takes its messages. `refused` is the
+    /// credit of the messages that the channel has dropped until now.
+    fn connect(
+        &mut self,
+        channel: u32,
+        target: &str,
+        message: &str,
+        version: u32,
+        refused: Window,
+    ) -> Result<OpenChannel, OpenRefusal> {
+        if self.channels.len() - self.refused_channels >= self.config.channels_max {
+            self.report_limit("channels");
+            return Err(OpenRefusal::TooManyChannels);
+        }
+
+        let start = |holder| Start::new(channel, holder, refused, self.answering.clone());
+        match self.exposures.find_for(target, message, version) {
+            Ok(actor) => {
+                let holder = Holder::new(target.into(), &actor);
+                Ok(OpenChannel {
+                    inbound: actor.open(start(Some(holder))),
+                    is_of_application: is_of_application(message),
+                })
             }
             Err(OpenRefusal::UnknownTarget) => {
-                let found = self.exposures.find_endpoint(target, message, version);
-                found.map(|endpoint| OpenChannel {
-                    inbound: endpoint.open(channel, answering),
+                let endpoint = self.exposures.find_endpoint(target, message, version)?;
+                self.answering.invite_shared_frames();
+                Ok(OpenChannel {
+                    inbound: endpoint.open(start(None)),
                     is_of_application: false,
                 })
             }
-            found => found.map(|actor| {
-                let holder = Holder::new(target.into(), &actor);
-                OpenChannel {
-                    inbound: actor.open(Start::new(channel, Some(holder), answering)),
-                    is_of_application: is_of_application(message),
-                }
-            }),
-        };
-        if let Err(reason) = opened {
-            tracing::debug!(target, message, version, ?reason, "a channel was refused");
-            self.answering.send(&Frame::OpenRefused { channel, reason });
-            self.refused_channels += 1;
-        }
-        match self.channels.insert(channel.into(), opened.ok()) {
-            None => Ok(()),
-            Some(_) => Err(LinkError::Rules("it opened a channel twice")),
+            Err(reason) => Err(reason),
         }
     }
 }

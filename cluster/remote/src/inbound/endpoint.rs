@@ -9,10 +9,7 @@ use std::{fmt, pin::Pin, sync::Arc};
 use treewarden_membership::swim::NodeId;
 use treewarden_runtime::MessageContext;
 
-use super::{
-    Answering,
-    channel::{Channel, Inbound, Receiver, Start},
-};
+use super::channel::{Channel, Inbound, Receiver, Start};
 use crate::{frame::OpenRefusal, message::RemoteMessage};
 
 /// A receiver of messages from other nodes. Its methods run in a link's reader, and must not block.
@@ -43,23 +40,21 @@ pub enum Offered<M> {
 /// An endpoint together with the encoding in which its messages arrive.
 pub struct Entrance(Box<Open>);
 
-type Open = dyn FnOnce(u32, Arc<Answering>) -> Box<dyn Inbound>;
+type Open = dyn FnOnce(Start) -> Box<dyn Inbound>;
 
 impl Entrance {
     /// Decodes messages as `W`, and converts them for `endpoint`.
     pub fn new<W: RemoteMessage, M: From<W> + Send + 'static>(
         endpoint: Arc<dyn Endpoint<M>>,
     ) -> Self {
-        Self(Box::new(|channel, answering| {
-            answering.invite_shared_frames();
+        Self(Box::new(|start| {
             let receiver = Receiver::Endpoint(endpoint);
-            let start = Start::new(channel, None, answering);
             Box::new(Channel::<W, M>::new(start, receiver))
         }))
     }
 
-    pub(crate) fn open(self, channel: u32, answering: Arc<Answering>) -> Box<dyn Inbound> {
-        (self.0)(channel, answering)
+    pub(crate) fn open(self, start: Start) -> Box<dyn Inbound> {
+        (self.0)(start)
     }
 }
 

@@ -104,7 +104,8 @@ pub(crate) trait Exposed: Send + Sync {
 pub(crate) struct Holder {
     name: Arc<str>,
     exposed: Weak<dyn Exposed>,
-    message: &'static str,
+    /// The name of the message type.
+    pub(super) message: &'static str,
     version: u32,
 }
 

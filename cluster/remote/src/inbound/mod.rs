@@ -46,7 +46,7 @@ use crate::{
 use treewarden_membership::swim::NodeId;
 
 pub(crate) use answering::Answering;
-use channels::{OpenChannel, OwnedContext};
+use channels::{IncomingChannel, OwnedContext};
 pub(crate) use receipts::Awaited;
 pub(crate) use watch::UNKNOWN_TARGET;
 
@@ -78,6 +78,7 @@ pub(crate) async fn serve(
         config: environment.config,
         channels: Numbered::default(),
         refused_channels: 0,
+        refuses_each_message: greeted.refuses_each_message(),
         has_reported_limit: false,
         messages: LargeIn::new(),
         monitors: HashMap::default(),
@@ -145,10 +146,11 @@ struct InboundLink<'a> {
     answering: Arc<Answering>,
     exposures: &'a Exposures,
     config: &'a LinkConfig,
-    /// A refused channel is `None`, and its messages are dropped.
-    channels: Numbered<Option<OpenChannel>>,
-    /// How many of `channels` were refused. The dialer closes them when it learns of that.
+    channels: Numbered<IncomingChannel>,
+    /// How many of `channels` are refused. The dialer closes them when it learns of that.
     refused_channels: usize,
+    /// Whether a refused channel can still be opened for a later message.
+    refuses_each_message: bool,
     /// Whether this link has logged that it has reached `channels_max`.
     has_reported_limit: bool,
     /// Fragmented messages that are being reassembled, by channel.
@@ -300,7 +302,10 @@ impl InboundLink<'_> {
                 messages,
             } => self.deliver_shared(messages),
             Frame::Tells { channel, messages } => {
-                self.deliver_by(channel, messages.count(), |open| open.deliver_all(messages))
+                let bytes = || messages.iter().map(<[u8]>::len).sum();
+                self.deliver_by(channel, messages.count(), bytes, |open| {
+                    open.deliver_all(messages)
+                })
             }
             Frame::Tell { channel, payload } => self.deliver(channel, payload, None),
             Frame::TellWith {
@@ -327,12 +332,12 @@ impl InboundLink<'_> {
                 version,
             } => self.open(channel, target, message, version),
             Frame::Close { channel } => match self.close(channel) {
-                Some(Some(open)) => {
+                Some(IncomingChannel::Open(open)) => {
                     open.inbound.close();
                     Ok(())
                 }
                 // The channel was refused, so it has no backlog to deliver first.
-                Some(None) => {
+                Some(IncomingChannel::Refused(_)) => {
                     self.answering.send(&Frame::Closed { channel });
                     Ok(())
                 }

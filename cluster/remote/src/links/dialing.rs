@@ -65,7 +65,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
         if Instant::now() > stale_at {
             return Err(LinkError::Silent);
         }
-        peer.opened(greeted.message_bytes_max);
+        peer.opened(&greeted);
         Ok(greeted)
     });
 

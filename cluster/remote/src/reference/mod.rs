@@ -100,8 +100,6 @@ impl<M: RemoteMessage> RemoteRef<M> {
     ///
     /// See [`RemoteTellError`]. An unknown name or a wrong type is detected only after this method
     /// has returned `Ok`, and is counted as [`MessagesNacked`](super::LinkCount::MessagesNacked).
-    /// Until that refusal arrives, later messages to the name are refused too, even if an actor is
-    /// exposed in the meantime.
     pub fn try_tell(&self, message: M) -> Result<(), RemoteTellError<M>> {
         let otherwise = |message, outgoing| self.try_send(message, outgoing);
         self.target

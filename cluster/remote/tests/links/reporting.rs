@@ -57,16 +57,64 @@ async fn warning_counts_the_only_waiting_message() {
     assert!(log.contains("were discarded"), "{log}");
 }
 
-#[tokio::test(start_paused = true)]
-async fn undecodable_delivery_is_not_counted_as_a_late_reply() {
-    #[derive(Serialize, Deserialize)]
-    struct Unknown(u8, String);
+/// The encoding of a variant that [`Msg`] lacks.
+#[derive(Serialize, Deserialize)]
+struct Unknown(u8, String);
 
-    impl RemoteMessage for Unknown {
-        const NAME: &'static str = Msg::NAME;
-        const VERSION: u32 = Msg::VERSION;
+impl RemoteMessage for Unknown {
+    const NAME: &'static str = Msg::NAME;
+    const VERSION: u32 = Msg::VERSION;
+}
+
+#[tokio::test(start_paused = true)]
+async fn each_undecodable_message_type_gets_one_warning_on_each_node() {
+    #[derive(Serialize, Deserialize)]
+    struct Other(u8, String);
+
+    impl RemoteMessage for Other {
+        const NAME: &'static str = "test/other";
+        const VERSION: u32 = 1;
     }
 
+    /// Has the name of [`Other`], and cannot decode it.
+    #[derive(Serialize, Deserialize)]
+    struct Flag(bool);
+
+    impl RemoteMessage for Flag {
+        const NAME: &'static str = Other::NAME;
+        const VERSION: u32 = Other::VERSION;
+    }
+
+    impl From<Flag> for Msg {
+        fn from(Flag(is_set): Flag) -> Self {
+            Self::Note(is_set.into())
+        }
+    }
+
+    let log = LogCapture::start(Level::WARN);
+    let (a, b) = Network::new().pair();
+    let actor = b.expose("r", Recorder::default());
+    b.links.expose_also::<Flag, Msg>("r", &actor).unwrap();
+    for _ in 0..3 {
+        let unknown = Unknown(99, String::new());
+        a.links.remote(&b.id, "r").try_tell(unknown).unwrap();
+        let other = Other(99, String::new());
+        a.links.remote(&b.id, "r").try_tell(other).unwrap();
+        settle().await;
+    }
+
+    let warnings = Vec::from_iter(log.take().iter().map(|line| format!("{line:?}")));
+    for text in ["failed to decode a message", "could not decode a message"] {
+        for message_type in [Msg::NAME, Other::NAME] {
+            let is_meant = |line: &&String| line.contains(text) && line.contains(message_type);
+            let count = warnings.iter().filter(is_meant).count();
+            assert_eq!(count, 1, "{text}, {message_type}: {warnings:?}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn undecodable_delivery_is_not_counted_as_a_late_reply() {
     let (a, b) = Network::new().pair();
     b.expose("r", Recorder::default());
     let r = a.links.remote::<Unknown>(&b.id, "r");

@@ -1,11 +1,13 @@
-//! A name that passes to another actor while a channel to it is open.
+//! A name that gets its first actor, or passes to another one, while a channel to it is open.
 
 use std::{sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use tokio::{sync::Semaphore, time::sleep};
+use treewarden_base::random::Random;
 use treewarden_remote::{LinkCount, OpenRefusal, RemoteAskError, RemoteMessage, Window};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Mailbox, SpawnOptions};
+use treewarden_test_support::seeds::seeds;
 
 use super::{
     memory::{Network, settle},
@@ -228,4 +230,80 @@ async fn name_that_returns_to_a_blocked_actor_keeps_its_order_and_window() {
 
     gate.add_permits(Semaphore::MAX_PERMITS / 2);
     assert!(soon(r.ask(Msg::Noted)).await == Ok((0..sent).collect()));
+}
+
+/// Why the receiver refuses the first messages.
+#[derive(Clone, Copy, Debug)]
+enum Obstacle {
+    UnknownName,
+    OtherVersion,
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_messages_that_arrive_before_their_actor_are_refused() {
+    const MESSAGES: u64 = 300;
+    for seed in seeds(200) {
+        let mut random = Random::new(seed);
+        let (a, b) = Network::new().pair();
+        let obstacle = [Obstacle::UnknownName, Obstacle::OtherVersion][random.below(2)];
+        let upgraded = b.system.spawn(Upgraded(Vec::new()));
+        let refusal = match obstacle {
+            Obstacle::UnknownName => OpenRefusal::UnknownTarget,
+            Obstacle::OtherVersion => {
+                b.links.expose("r", &upgraded).unwrap();
+                OpenRefusal::WrongVersion { takes: 2 }
+            }
+        };
+
+        // An ask shows its own outcome, and takes its place among the tells when it is polled.
+        let r = a.remote(&b, "r");
+        let exposed_from = random.below(MESSAGES as usize / 2) as u64;
+        let mut refused_before = 0;
+        let mut asks = Vec::new();
+        for number in 0..MESSAGES {
+            if number == exposed_from {
+                refused_before = b.count(LinkCount::MessagesMisdirected);
+                b.links.expose("r", &upgraded).unwrap();
+                b.links.expose_also::<Msg, Next>("r", &upgraded).unwrap();
+            }
+            if random.one_in(8) {
+                let r = r.clone();
+                asks.push(tokio::spawn(async move { r.ask(Msg::Noted).await }));
+            }
+            soon(r.tell(Msg::Note(number))).await.unwrap();
+            if random.one_in(4) {
+                sleep(random.duration_below(Duration::from_millis(10))).await;
+            }
+        }
+
+        let mut refused_asks = 0;
+        for ask in asks {
+            if let Err(error) = soon(ask).await.unwrap() {
+                assert_eq!(error, RemoteAskError::NotOpened(refusal), "seed {seed}");
+                refused_asks += 1;
+            }
+        }
+        let noted = soon(r.ask(Msg::Noted)).await.unwrap();
+        let refused_tells = MESSAGES - noted.len() as u64;
+        assert!(noted.into_iter().eq(refused_tells..MESSAGES), "seed {seed}");
+        assert_eq!(refused_tells + refused_asks, refused_before, "seed {seed}");
+        assert_eq!(a.count(LinkCount::MessagesNacked), refused_before);
+        assert_eq!(b.count(LinkCount::MessagesMisdirected), refused_before);
+        assert_eq!(b.count(LinkCount::RulesBroken), 0, "seed {seed}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn large_tell_reaches_a_name_that_is_exposed_during_its_transfer() {
+    const BYTES: u64 = 1 << 20;
+    let (a, b) = Network::new().pair();
+    let r = a.remote(&b, "r");
+    soon(r.tell(Msg::Note(0))).await.unwrap();
+    let large = Msg::Text("x".repeat(BYTES as usize));
+    soon(r.tell(large)).await.unwrap();
+
+    until(|| a.count(LinkCount::MessagesNacked) > 0).await;
+    b.expose("r", Recorder::default());
+    assert_eq!(soon(r.ask(Msg::Noted)).await, Ok(vec![BYTES]));
+    assert_eq!(a.count(LinkCount::MessagesNacked), 1);
 }

@@ -155,7 +155,11 @@ impl<M: Send + 'static> Mailbox<M> {
     pub(super) fn undecodable(&self, sequence: u64, payload: &[u8], error: &CodecError) {
         match &self.target {
             Receiver::Endpoint(endpoint) => endpoint.undecodable(&self.answering.caller, payload),
-            Receiver::Actor(actor) => self.answering.log_undecodable(&actor.path(), error),
+            Receiver::Actor(actor) => {
+                let holder = self.holder.as_ref().expect("an actor has a name");
+                let path = actor.path();
+                self.answering.log_undecodable(&path, holder.message, error);
+            }
         }
         self.refused(sequence, Nack::Undecodable);
     }

@@ -45,7 +45,7 @@ use super::{
 };
 use crate::{
     codec::{CodecError, LONG_BYTES, shared_bytes::decoding},
-    credit::{Overrun, ReceiveCredit, Returns},
+    credit::{Overrun, ReceiveCredit, Returns, Window},
     frame::{EXPIRY_ONLY, Frame, Messages, MessagesIter, Nack, WireContext},
     message::{RemoteMessage, context_from_wire},
 };
@@ -104,20 +104,29 @@ pub(crate) struct Start {
 
 impl Start {
     /// Returns the state of a new channel, and grants its window. An endpoint has no `holder`.
-    pub(super) fn new(number: u32, holder: Option<Holder>, answering: Arc<Answering>) -> Self {
+    ///
+    /// `refused` is the credit of the messages that were dropped before the channel had a receiver.
+    /// The sender gets it back.
+    pub(super) fn new(
+        number: u32,
+        holder: Option<Holder>,
+        refused: Window,
+        answering: Arc<Answering>,
+    ) -> Self {
         let (credit, returns, extra) = ReceiveCredit::new(answering.window());
-        if let Some(extra) = extra {
+        let refund = (refused.messages > 0).then_some(refused);
+        for grant in extra.into_iter().chain(refund) {
             answering.send(&Frame::Credit {
                 channel: number,
-                messages: extra.messages,
-                bytes: extra.bytes,
+                messages: grant.messages,
+                bytes: grant.bytes,
             });
         }
         Self {
             number,
             holder,
             answering,
-            received: 0,
+            received: refused.messages.into(),
             credit,
             common: Common::new(returns.clone()),
             forwarders: Vec::new(),

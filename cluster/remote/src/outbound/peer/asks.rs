@@ -6,7 +6,7 @@ use super::TargetKey;
 use crate::{connection::numbered::Numbered, message::Sink};
 
 /// The positions of all messages of a channel.
-pub(super) const ALL_MESSAGES: RangeInclusive<u64> = 0..=u64::MAX;
+const ALL_MESSAGES: RangeInclusive<u64> = 0..=u64::MAX;
 
 pub(super) struct AskInFlight {
     pub(super) sink: Sink,

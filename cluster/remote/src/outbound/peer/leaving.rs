@@ -19,6 +19,7 @@ use super::{
 use crate::{
     error::{LinkError, RemoteAskError},
     frame::HAS_COUNT,
+    message::is_of_application,
     outbound::ticket::Unsent,
 };
 
@@ -31,6 +32,18 @@ pub(super) struct Unconfirmed {
     /// An upper bound, because credit returns in portions.
     tells: u64,
     receivers: Vec<String>,
+}
+
+/// The most important messages that a link may not have delivered yet.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum AtStake {
+    /// At most those of Treewarden's own protocols, which repeat what they still need.
+    #[default]
+    OwnProtocols,
+    /// Asks of the application, whose callers learn of a loss.
+    Asks,
+    /// Tells of the application, whose senders do not.
+    Tells,
 }
 
 impl Peer {
@@ -156,14 +169,11 @@ impl State {
         self.read_at_shutdown.is_some() || self.leaves > 0
     }
 
-    /// Returns whether the link may have tells of the application, whose senders would not learn of
-    /// a loss. An ask fails, and Treewarden's own protocols need no message to a node that ends.
-    pub(super) fn may_lose_tells(&self) -> bool {
-        let mut open = self
-            .slot_of_number
-            .values()
-            .filter_map(|slot| self.channels.get(*slot));
-        open.any(|channel| channel.key.has_user_data() && channel.uncredited_tells() > 0)
+    /// Returns what the end of the link may lose.
+    pub(super) fn at_stake(&self) -> AtStake {
+        let slots = self.slot_of_number.values();
+        let open = slots.filter_map(|slot| self.channels.get(*slot));
+        open.map(Channel::at_stake).max().unwrap_or_default()
     }
 
     /// If the other node has shut down, fails the messages that it has not read as never sent.
@@ -205,8 +215,22 @@ impl Channel {
         self.uncredited_tells()
     }
 
+    fn at_stake(&self) -> AtStake {
+        if self.key.has_user_data() && self.uncredited_tells() > 0 {
+            AtStake::Tells
+        } else if is_of_application(self.key.message) && self.uncredited() > 0 {
+            AtStake::Asks
+        } else {
+            AtStake::OwnProtocols
+        }
+    }
+
     fn uncredited_tells(&self) -> u64 {
         let tells = self.sent - self.asked;
-        tells.min(self.sent.saturating_sub(self.credit.returned()))
+        tells.min(self.uncredited())
+    }
+
+    fn uncredited(&self) -> u64 {
+        self.sent.saturating_sub(self.credit.returned())
     }
 }

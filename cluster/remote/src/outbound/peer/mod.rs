@@ -50,10 +50,11 @@ use crate::{
     codec::LONG_BYTES,
     config::LinkConfig,
     connection::{
+        handshake::Greeted,
         pipe::{HasQueue, Signals, StopReceiver, StopSender},
         queue::Queue,
     },
-    counters::{LinkCount, LinkCounters, WARNING_INTERVAL},
+    counters::{LinkCount, LinkCounters},
     error::{LinkError, RemoteAskError},
     frame::{Frame, Nack, OpenRefusal, SHARED_CHANNEL, SHUTDOWN_CHANNEL},
     inbound::deliveries::DeliveryId,
@@ -61,9 +62,10 @@ use crate::{
     links::Shared,
     message::{error_from_wire, next_number},
 };
-use asks::{ALL_MESSAGES, AskInFlight};
+use asks::AskInFlight;
+use leaving::AtStake;
 use locked::Locked;
-use state::{Aftermath, Phase, Refused, RefusedAt, State};
+use state::{Aftermath, Phase, State};
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::{BootUid, NodeId};
 
@@ -337,10 +339,11 @@ impl Peer {
     }
 
     /// Records that the link is established.
-    pub(crate) fn opened(&self, message_bytes_max: usize) {
+    pub(crate) fn opened(&self, link: &Greeted) {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
-        let message_bytes_max = message_bytes_max.min(self.config.message_bytes_max);
+        state.refuses_each_message = link.refuses_each_message();
+        let message_bytes_max = link.message_bytes_max.min(self.config.message_bytes_max);
         self.payload_bytes_max
             .store(message_bytes_max, Ordering::Relaxed);
         state.message_bytes_max = message_bytes_max;
@@ -385,18 +388,15 @@ impl Peer {
 
     /// Fails all pending operations after the link has ended or failed to connect.
     pub(crate) fn lost(&self, why: &LinkError) {
-        let unread = self.locked().take_unread(why);
-        if unread > 0 {
-            self.counters.add(LinkCount::MessagesUnsent, unread);
-        }
-
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
+        let unread = state.take_unread(why);
         if let Phase::Ended(_) = state.phase {
-            let messages = state.queue.end();
-            let is_expected = !state.has_ended_with_tells;
+            let messages = unread + state.queue.end();
+            let at_stake = state.at_stake_at_end;
+            let is_ending = true;
             drop(state);
-            self.note_unsent(messages, why, is_expected);
+            self.note_unsent(messages, why, at_stake, is_ending);
             return;
         }
         // An acceptor can refuse a link after the dialer has opened it.
@@ -412,14 +412,15 @@ impl Peer {
         state.phase = Phase::Idle;
         state.is_broken = true;
         self.counters.note_link_change();
-        let is_expected = state.is_peer_ending() && !state.may_lose_tells();
-        let messages = state.queue.end();
+        let at_stake = state.at_stake();
+        let is_ending = state.is_peer_ending();
+        let messages = unread + state.queue.end();
         state.queue = Queue::default();
         let monitors = state.clear(Unsent::Disconnected, &mut aftermath);
         // Reset the signal under the lock, so that a stop request for the next link is not lost.
         self.stop.send_replace(None);
         drop(state);
-        self.note_unsent(messages, why, is_expected);
+        self.note_unsent(messages, why, at_stake, is_ending);
         aftermath.settle();
         for inbox in monitors {
             inbox.link_lost(has_worked);
@@ -452,8 +453,8 @@ impl Peer {
         } else {
             0
         };
-        state.has_ended_with_tells = state.may_lose_tells();
-        let is_expected = !state.has_ended_with_tells;
+        let at_stake = state.at_stake();
+        state.at_stake_at_end = at_stake;
         let monitors = state.clear(cause, &mut aftermath);
         let why = match cause {
             Unsent::NodeDown => LinkError::NodeDown,
@@ -463,32 +464,45 @@ impl Peer {
 
         // Failing an ask can run user code, which must not run under the lock.
         drop(state);
-        self.note_unsent(unsent_messages, &why, is_expected);
+        let is_ending = true;
+        self.note_unsent(unsent_messages, &why, at_stake, is_ending);
         aftermath.settle();
         for inbox in monitors {
             inbox.ended(cause);
         }
     }
 
-    /// Counts and logs queued messages that will not be written. Without the log, only counters
-    /// would reveal a link that never connects. An expected loss is no warning.
-    fn note_unsent(&self, messages: u64, why: &LinkError, is_expected: bool) {
-        if messages > 0 {
+    /// Counts and logs queued messages that the other node will not read. `is_ending` says that one
+    /// of the two nodes is known to end.
+    fn note_unsent(&self, messages: u64, why: &LinkError, at_stake: AtStake, is_ending: bool) {
+        if messages == 0 {
+            return;
+        }
+        if at_stake > AtStake::OwnProtocols {
             self.counters.add(LinkCount::MessagesUnsent, messages);
-            // Every failed dial ends here, so a lost node would fill the log.
-            const WARN_EVERY: Duration = Duration::from_secs(60);
-            const TEXT: &str = "messages were not sent: there is no link";
-            let mut warned_at = self.warned_at.locked();
-            let is_due = !is_expected && warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY);
-            if is_due {
-                *warned_at = Some(Instant::now());
-            }
-            drop(warned_at);
-            if is_due {
-                tracing::warn!(node = %self.id, messages, %why, "{TEXT}");
-            } else {
-                tracing::debug!(node = %self.id, messages, %why, "{TEXT}");
-            }
+        }
+
+        // Without the warning, only counters would reveal a link that never connects. A member that
+        // only gossips has no address.
+        let is_expected = match at_stake {
+            AtStake::OwnProtocols => is_ending || matches!(why, LinkError::Unlocated),
+            AtStake::Asks => is_ending,
+            AtStake::Tells => false,
+        };
+
+        // Every failed dial ends here, so a lost node would fill the log.
+        const WARN_EVERY: Duration = Duration::from_secs(60);
+        const TEXT: &str = "messages were not sent: there is no link";
+        let mut warned_at = self.warned_at.locked();
+        let is_due = !is_expected && warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY);
+        if is_due {
+            *warned_at = Some(Instant::now());
+        }
+        drop(warned_at);
+        if is_due {
+            tracing::warn!(node = %self.id, messages, %why, "{TEXT}");
+        } else {
+            tracing::debug!(node = %self.id, messages, %why, "{TEXT}");
         }
     }
 
@@ -605,7 +619,7 @@ impl Peer {
                 // Another actor may have the name by now, so the next message reopens the channel.
                 // A message that is cut short by that gets no nack of its own.
                 let unfinished = match reason {
-                    Nack::Gone => self.close_refused(channel, RefusedAt::Message).unfinished,
+                    Nack::Gone => self.close_gone(channel),
                     _ => None,
                 };
                 if unfinished.is_some() {
@@ -625,23 +639,7 @@ impl Peer {
                 drop(state);
                 aftermath.settle();
             }
-            Frame::OpenRefused { channel, reason } => {
-                // The channel is closed before its asks fail. Otherwise a caller could send another
-                // ask on it, and the receiver refuses a channel only once.
-                let nacked = self.close_refused(channel, RefusedAt::Open).sent;
-                self.counters.add(LinkCount::MessagesNacked, nacked);
-                let note = RemoteAskError::NotOpened(reason);
-
-                // As at this node's own limit, a channel without a reference gives way. It would
-                // otherwise stay open, and each retry would be refused too.
-                if reason == OpenRefusal::TooManyChannels {
-                    self.locked().close_longest_idle();
-                }
-
-                // Replies can carry only an `AskError`. A remote ask returns the more precise note
-                // instead.
-                self.fail_asks(channel, ALL_MESSAGES, AskError::Dead, Some(&note));
-            }
+            Frame::OpenRefused { channel, reason } => self.not_opened(channel, reason),
 
             // This is the reply to `echo`, which sends a monitor request with a reserved number.
             Frame::Down { number: ECHO, .. } => self.echoed.notify_waiters(),
@@ -698,11 +696,7 @@ impl Peer {
         };
         let key = state.channel(slot).key.clone();
 
-        if state
-            .warned_at
-            .is_none_or(|at| at.elapsed() >= WARNING_INTERVAL)
-        {
-            state.warned_at = Some(Instant::now());
+        if state.undecodable_warnings.admits(key.message) {
             drop(state);
             tracing::warn!(
                 node = %self.id, receiver = &*key.name, message_type = key.message,
@@ -751,17 +745,43 @@ impl Peer {
         }
     }
 
-    /// Closes a channel that the receiver has refused.
-    ///
-    /// Call this before failing the channel's asks. Otherwise a caller could send another ask on it
-    /// in between, and the receiver refuses a channel only once.
-    fn close_refused(&self, channel: u32, refusal: RefusedAt) -> Refused {
+    /// Counts the messages that the receiver has refused for lack of a channel, and fails their asks.
+    fn not_opened(&self, channel: u32, reason: OpenRefusal) {
+        // The channel is closed before its asks fail. Otherwise a caller could send another ask on
+        // it, and an earlier release refuses a channel only once.
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
-        let refused = state.close_refused(channel, refusal, &self.config, &mut aftermath);
+        let refused = state.note_not_opened(channel, &self.config, &mut aftermath);
+
+        // As at this node's own limit, a channel without a reference gives way. It would otherwise
+        // stay open, and each retry would be refused too.
+        if reason == OpenRefusal::TooManyChannels {
+            state.close_longest_idle();
+        }
         drop(state);
         aftermath.settle();
-        refused
+
+        if refused.is_empty() {
+            return;
+        }
+        self.counters
+            .add(LinkCount::MessagesNacked, refused.end - refused.start);
+
+        // Replies can carry only an `AskError`. A remote ask returns the more precise note instead.
+        let note = RemoteAskError::NotOpened(reason);
+        let sequences = refused.start..=refused.end - 1;
+        self.fail_asks(channel, sequences, AskError::Dead, Some(&note));
+    }
+
+    /// See [`State::close_gone`]. Call this before failing the channel's asks, so that a caller's next
+    /// ask opens a new channel.
+    fn close_gone(&self, channel: u32) -> Option<u64> {
+        let mut aftermath = Aftermath::default();
+        let mut state = self.locked();
+        let unfinished = state.close_gone(channel, &self.config, &mut aftermath);
+        drop(state);
+        aftermath.settle();
+        unfinished
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::{
     collections::VecDeque,
+    ops::Range,
     sync::{Arc, Weak},
     task::Waker,
 };
@@ -12,7 +13,7 @@ use treewarden_runtime::AskError;
 
 use super::{
     asks::{AskInFlight, Asks},
-    leaving::Unconfirmed,
+    leaving::{AtStake, Unconfirmed},
     places::{Place, Places},
     releases::Releases,
     target::{Target, TargetKey},
@@ -24,6 +25,7 @@ use crate::{
         large::{LargeIn, LargeKey},
         queue::Queue,
     },
+    counters::WarningLimit,
     credit::SendCredit,
     error::RemoteAskError,
     frame::{FRAGMENT_BYTES, Frame, SHUTDOWN_CHANNEL, WireContext},
@@ -51,6 +53,8 @@ pub(super) struct State {
     pub(super) is_broken: bool,
     /// The size limit of a message, which is unknown until the first link has opened.
     pub(super) message_bytes_max: usize,
+    /// Whether the receiver on the current link refuses messages one by one, instead of their channel.
+    pub(super) refuses_each_message: bool,
     /// The channels, in a slab because every message looks one up.
     pub(super) channels: Places<Channel>,
     slot_of_key: HashMap<TargetKey, ChannelId>,
@@ -71,8 +75,7 @@ pub(super) struct State {
     pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
     /// The number of checks since the first ask or dial that no reply has followed.
     pub(super) silence: Option<u8>,
-    /// When an undecodable message was last logged.
-    pub(super) warned_at: Option<Instant>,
+    pub(super) undecodable_warnings: WarningLimit,
     /// Set during a flush. It collects the tells of links that are lost in the meantime.
     pub(super) flush: Option<Unconfirmed>,
     /// The number of announced leaves of the other node that are in effect.
@@ -85,8 +88,8 @@ pub(super) struct State {
     pub(super) messages_read_at_shutdown: Option<u64>,
     /// Whether a [hold](super::holding) is in effect.
     pub(super) is_holding: bool,
-    /// Whether the link may have had tells of the application when the peer ended.
-    pub(super) has_ended_with_tells: bool,
+    /// What the link had not delivered when the peer ended.
+    pub(super) at_stake_at_end: AtStake,
 }
 
 pub(super) enum Phase {
@@ -122,6 +125,8 @@ pub(super) struct Channel {
     pub(super) sent: u64,
     /// How many of those were asks.
     pub(super) asked: u64,
+    /// How many of the first ones the receiver has refused, because it could not open the channel.
+    refused: u64,
     /// Whether the last message counts in `asked`. The pending asks do not show that, because a
     /// cancelled ask is removed from them.
     is_last_an_ask: bool,
@@ -131,24 +136,6 @@ pub(super) struct Channel {
     pub(super) is_sending_large: bool,
     /// Whether the channel is closed once that message has been written.
     closes_after_large: bool,
-}
-
-/// The point at which the receiver has refused a channel.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum RefusedAt {
-    /// It has not opened the channel.
-    Open,
-    /// It has rejected a message, because the actor was gone.
-    Message,
-}
-
-/// What a channel had carried when it was refused.
-#[derive(Default)]
-pub(super) struct Refused {
-    /// The number of its messages.
-    pub(super) sent: u64,
-    /// The position of a fragmented message whose rest was discarded, so that it never arrives.
-    pub(super) unfinished: Option<u64>,
 }
 
 /// Deferred actions that run after the lock is released.
@@ -168,6 +155,7 @@ impl State {
             failed_at: None,
             is_broken: false,
             message_bytes_max: usize::MAX,
+            refuses_each_message: false,
             channels: Places::new(),
             slot_of_key: HashMap::default(),
             message_types: Vec::new(),
@@ -181,14 +169,14 @@ impl State {
             answers: LargeIn::new(),
             monitors: HashMap::default(),
             silence: None,
-            warned_at: None,
+            undecodable_warnings: WarningLimit::default(),
             flush: None,
             leaves: 0,
             read_at_shutdown: None,
             messages_at_shutdown: 0,
             messages_read_at_shutdown: None,
             is_holding: false,
-            has_ended_with_tells: false,
+            at_stake_at_end: AtStake::default(),
         }
     }
 
@@ -206,6 +194,7 @@ impl State {
             credit: SendCredit::new(),
             sent: 0,
             asked: 0,
+            refused: 0,
             is_last_an_ask: false,
             line: VecDeque::new(),
             is_waiting_for_room: false,
@@ -689,39 +678,73 @@ impl State {
         oversized.len() as u64
     }
 
-    /// Closes a refused channel, so that the next message opens a new one.
-    pub(super) fn close_refused(
+    /// Records that the receiver could not open a channel, and returns the positions of the messages
+    /// that it has refused with this frame.
+    pub(super) fn note_not_opened(
         &mut self,
         number: u32,
-        refusal: RefusedAt,
         config: &LinkConfig,
         aftermath: &mut Aftermath,
-    ) -> Refused {
+    ) -> Range<u64> {
         let Some(&slot) = self.slot_of_number.get(&number) else {
-            return Refused::default();
+            return 0..0;
         };
+        let refuses_each_message = self.refuses_each_message;
         let channel = self.channel(slot);
-        let sent = channel.sent;
+        let first = channel.refused;
+        let end = if refuses_each_message {
+            first + 1
+        } else {
+            channel.sent
+        };
+        channel.refused = end;
+
+        // While further messages are on their way, the receiver may still open the channel for them.
+        if end >= channel.sent && !channel.is_closing {
+            self.abandon(slot, number, config, aftermath);
+        }
+        first..end
+    }
+
+    /// Closes a channel whose actor is gone, so that the next message opens a new one. Returns the
+    /// position of a fragmented message whose rest was discarded, so that it never arrives.
+    pub(super) fn close_gone(
+        &mut self,
+        number: u32,
+        config: &LinkConfig,
+        aftermath: &mut Aftermath,
+    ) -> Option<u64> {
+        let slot = *self.slot_of_number.get(&number)?;
+        let channel = self.channel(slot);
         if channel.is_closing {
-            let unfinished = None;
-            return Refused { sent, unfinished };
+            return None;
         }
 
         // The later messages of an open channel go to the next actor of the name, so a fragmented
         // one is completed. A new channel would overtake those that wait for the mailbox, so it
         // needs the confirmation first.
-        let may_have_backlog = refusal == RefusedAt::Message && channel.key.is_of_application();
-        if may_have_backlog {
+        if channel.key.is_of_application() {
             self.close_after_queued(slot);
-            let unfinished = None;
-            return Refused { sent, unfinished };
+            return None;
         }
+        self.abandon(slot, number, config, aftermath)
+    }
 
+    /// Closes a channel without waiting for the confirmation. Returns the position of a fragmented
+    /// message whose rest was discarded.
+    fn abandon(
+        &mut self,
+        slot: ChannelId,
+        number: u32,
+        config: &LinkConfig,
+        aftermath: &mut Aftermath,
+    ) -> Option<u64> {
+        let sent = self.channel(slot).sent;
         let unfinished = self.queue.cancel_large(number).then(|| sent - 1);
         self.slot_of_number.remove(&number);
         self.queue.push(&Frame::Close { channel: number });
         self.reset_channel(slot, config, aftermath);
-        Refused { sent, unfinished }
+        unfinished
     }
 
     /// Fails the asks to endpoints as not handled if the link has never opened, so that their callers
@@ -829,6 +852,7 @@ impl Channel {
         self.credit = SendCredit::new();
         self.sent = 0;
         self.asked = 0;
+        self.refused = 0;
     }
 
     fn can_take(&self) -> bool {
