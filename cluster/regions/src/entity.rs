@@ -93,9 +93,14 @@ impl<S: Replicated> ReplicatedEntity<S> {
         Ok(())
     }
 
-    /// Rejects a change that would be read back as another state, or that other regions could not
-    /// reproduce by merging.
+    /// Rejects a change whose key or state would be read back as another value, or that other regions
+    /// could not reproduce by merging.
     fn check(&self, key: &S::Key, next: &S, record: &Record) -> Result<(), Failure> {
+        codec::try_out(key).map_err(|cause| {
+            Failure::msg(format!(
+                "rejected a change, because other regions could not read its key: {cause}"
+            ))
+        })?;
         if self.nesting == Nesting::Limited {
             codec::try_out(next).map_err(|cause| {
                 Failure::msg(format!(

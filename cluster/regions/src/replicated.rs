@@ -16,9 +16,10 @@ pub const STATE_BYTES_MAX: usize = 1 << 20;
 
 /// The state of an entity that all regions can change, and the handler of its messages.
 ///
-/// The whole state is stored and sent with postcard. Equal states must encode to equal bytes, so
-/// use `BTreeMap` instead of `HashMap`. A change is rejected if its state would not decode, or if a
-/// variant with `#[serde(skip)]` has shifted the number of one that it contains.
+/// The key and the whole state are stored and sent with postcard. Equal states must encode to equal
+/// bytes, so use `BTreeMap` instead of `HashMap`. A change is rejected if postcard would not read its
+/// key or its state back, as with a JSON value, a tagged or untagged enum, or a variant after one with
+/// `#[serde(skip)]`.
 pub trait Replicated: Convergent + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// The type of the key that addresses an entity.
     type Key: RemoteKey;

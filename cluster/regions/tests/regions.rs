@@ -1,6 +1,7 @@
 //! Regions as nodes on loopback. Each has its own runtime, simulated disks, and links that can be
 //! cut.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -484,8 +485,18 @@ impl Convergent for Stage {
     }
 }
 
+impl treewarden_entities::Key for Stage {
+    fn with_bytes<R>(&self, read: impl FnOnce(&[u8]) -> R) -> R {
+        read(&[*self as u8])
+    }
+
+    fn text(&self) -> Cow<'_, str> {
+        format!("{self:?}").into()
+    }
+}
+
 impl Replicated for Stage {
-    type Key = u64;
+    type Key = Self;
     type Msg = (Stage, Reply<Stage>);
 
     fn handle(
@@ -500,7 +511,7 @@ impl Replicated for Stage {
 }
 
 #[tokio::test]
-async fn state_that_would_be_read_back_as_another_value_is_not_stored() {
+async fn key_or_state_that_would_be_read_back_as_another_value_is_not_stored() {
     let store = Store::open(disk().storage()).await.unwrap();
     let system = System::new("eu");
     let config = RegionsConfig::new("eu", ["eu", "us"]);
@@ -510,10 +521,15 @@ async fn state_that_would_be_read_back_as_another_value_is_not_stored() {
     let (orders, child) = regions.kind(ReplicatedKind::<Stage>::new("orders"), &store);
     let tree = Supervisor::one_for_one("app").child(child);
     let _tree = tree.start(&system).await.unwrap();
-    let advance = async |stage| orders.ask(&1, |reply| (stage, reply)).await;
+    let advance = async |stage| orders.ask(&Stage::New, |reply| (stage, reply)).await;
 
     assert_eq!(advance(Stage::Confirmed).await, Ok(Stage::Confirmed));
     advance(Stage::Paid).await.unwrap_err();
     advance(Stage::Shipped).await.unwrap_err();
     assert_eq!(advance(Stage::New).await, Ok(Stage::Confirmed));
+
+    for key in [Stage::Paid, Stage::Shipped] {
+        let confirm = |reply| (Stage::Confirmed, reply);
+        orders.ask(&key, confirm).await.unwrap_err();
+    }
 }

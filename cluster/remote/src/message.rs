@@ -70,9 +70,13 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     /// An exposed actor accepts only its own version, and those added with
     /// [`expose_also`](crate::Links::expose_also).
     const COMPATIBLE_SINCE: u32 = 0;
-    /// Whether the encoding is the derived one, whose sender refuses what it cannot decode itself.
+    /// Whether the encoding is the derived one, which is followed by a list of its replies.
     #[doc(hidden)]
     const IS_SELF_DESCRIBING: bool = false;
+    /// Whether the sender refuses a message that it cannot decode itself. A handwritten codec may be
+    /// meant for a receiver with another type.
+    #[doc(hidden)]
+    const MUST_DECODE: bool = Self::IS_SELF_DESCRIBING;
 
     /// Returns the version in which this variant was added. The default is 0.
     ///

@@ -35,6 +35,9 @@ async fn message_that_would_arrive_as_another_value_is_returned() {
         let Err(TellError::TooHeavy(CounterMsg::Set(Priority::Low))) = told else {
             panic!("{told:?}");
         };
+
+        let told = soon(b.counters.tell(&7, CounterMsg::Undecodable)).await;
+        assert!(matches!(told, Err(TellError::TooHeavy(_))), "{told:?}");
     }
 }
 
@@ -56,6 +59,7 @@ async fn an_undecodable_message_is_counted_and_its_range_continues() {
     let reply = soon(b.counters.ask(&7, CounterMsg::Where)).await;
     assert_eq!(reply.as_deref(), Ok("a"));
     assert_eq!(a.node.counters().count(LinkCount::MessagesUndecodable), 1);
+    assert_eq!(a.logged("a variant that the enum lacks"), 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

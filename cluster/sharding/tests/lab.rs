@@ -45,6 +45,8 @@ pub(crate) enum CounterMsg {
     Unencodable(PanicsWhenEncoded),
     /// Its handler does nothing.
     Set(Priority),
+    #[serde(skip_deserializing)]
+    Undecodable,
 }
 
 /// In postcard, `Low` would arrive as `High`.
@@ -163,7 +165,7 @@ impl Entity for Counter {
             CounterMsg::Where(reply) => reply.send(self.node.clone()),
             CounterMsg::Token(reply) => reply.send(cx.token().0),
             CounterMsg::Defer(reply) => self.record.0.lock().unwrap().deferred.push(reply),
-            CounterMsg::Unencodable(_) | CounterMsg::Set(_) => {}
+            CounterMsg::Unencodable(_) | CounterMsg::Set(_) | CounterMsg::Undecodable => {}
             CounterMsg::Hang => std::future::pending().await,
             CounterMsg::Nap => tokio::time::sleep(Duration::from_millis(1)).await,
         }

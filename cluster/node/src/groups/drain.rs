@@ -32,7 +32,7 @@ use super::{
 use crate::{
     membership::NodeId,
     remote::{
-        Awaiting, Lane, Links, LinksShared, OpenRefusal, RemoteAskError, RemoteMessage,
+        Awaiting, CodecError, Lane, Links, LinksShared, OpenRefusal, RemoteAskError, RemoteMessage,
         endpoint::{Endpoint, Entrance, Offered},
     },
 };
@@ -85,9 +85,20 @@ struct Flush {
     version: u64,
     /// The exposed names of the actor, or `None` for all actors.
     names: Option<Vec<String>>,
-    /// Whether the member's asks must also have ended.
-    awaits_replies: bool,
+    extent: Extent,
     confirmed: Reply<()>,
+}
+
+/// What a member waits for before it confirms a [`Flush`].
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+enum Extent {
+    /// The messages that its links have accepted are in their mailboxes.
+    Arrival,
+    /// Like `Arrival`, and their asks have ended.
+    Replies,
+    /// Like `Arrival`, after it has sent the buffered tells that go to a singleton without a
+    /// successor. It sends that singleton no further ones.
+    Buffers,
 }
 
 impl RemoteMessage for Request {
@@ -136,8 +147,8 @@ impl Endpoint<Request> for FlushEndpoint {
         Box::pin(pending())
     }
 
-    fn undecodable(&self, sender: &NodeId, _: &[u8]) {
-        tracing::warn!(%sender, "failed to decode a request to flush messages");
+    fn undecodable(&self, sender: &NodeId, _: &[u8], error: &CodecError) {
+        tracing::warn!(%sender, %error, "failed to decode a request to flush messages");
     }
 }
 
@@ -152,11 +163,6 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
         interval = CHECK_INTERVAL;
     }
 
-    let awaiting = if request.awaits_replies {
-        Awaiting::Replies
-    } else {
-        Awaiting::Arrival
-    };
     let Some(links) = directory.links() else {
         return request.confirmed.send(());
     };
@@ -173,7 +179,7 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
 
     let deliver = async {
         let names = request.names.as_deref();
-        links.deliver_accepted(&request.node, names, awaiting).await;
+        deliver_accepted(&directory, &links, &request.node, names, request.extent).await;
         drop(links);
         request.confirmed.send(());
     };
@@ -189,6 +195,32 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
         while is_leaving() && watch.changed().await.is_some() {}
     };
     tokio::join!(biased; deliver, follow_leave);
+}
+
+/// Delivers what this node has accepted for the actors of `node` with these names.
+async fn deliver_accepted(
+    directory: &Arc<Directory>,
+    links: &LinksShared,
+    node: &NodeId,
+    names: Option<&[String]>,
+    extent: Extent,
+) {
+    if extent == Extent::Buffers {
+        let groups = ClusterGroups::new(directory.clone());
+        for target in names.unwrap_or_default() {
+            let old_holder = Address {
+                node: node.clone(),
+                target: target.clone(),
+            };
+            directory.buffers.finish_for(&groups, &old_holder).await;
+        }
+    }
+
+    let awaiting = match extent {
+        Extent::Arrival | Extent::Buffers => Awaiting::Arrival,
+        Extent::Replies => Awaiting::Replies,
+    };
+    links.deliver_accepted(node, names, awaiting).await;
 }
 
 /// Returns whether the actor's node confirms that it holds `name` and is not stopping. A node of an
@@ -232,18 +264,20 @@ pub(super) fn is_serving<'a>(
 
 /// Waits until every reachable node has confirmed its messages to the local actors with these
 /// names, or with `None` to all of them. The caller must limit the time.
-async fn flush(directory: &Directory, names: Option<Vec<String>>, awaiting: Awaiting) {
+async fn flush(directory: &Arc<Directory>, names: Option<Vec<String>>, extent: Extent) {
     let Some(links) = directory.links() else {
         return;
     };
-    let members: Vec<_> = directory.with(|state| state.replica.reachable().cloned().collect());
+    let mut members: Vec<_> = directory.with(|state| state.replica.reachable().cloned().collect());
+    members.retain(|member| links.has_links(member));
     let names = names.as_deref();
-    let of_member = |member| flush_member(directory, &links, member, names, awaiting);
+    let of_member = |member| flush_member(directory, &links, member, names, extent);
 
     // This node can reach its own actors through a link too.
     let me = links.id();
     let of_members = join_all(members.iter().map(of_member));
-    tokio::join!(of_members, links.deliver_accepted(&me, names, awaiting));
+    let of_this_node = deliver_accepted(directory, &links, &me, names, extent);
+    tokio::join!(of_members, of_this_node);
 
     // A node that is down confirms nothing, but its link may not have ended yet.
     links.deliver_from_down_nodes(None).await;
@@ -254,7 +288,7 @@ async fn flush_member(
     links: &Arc<LinksShared>,
     member: &NodeId,
     names: Option<&[String]>,
-    awaiting: Awaiting,
+    extent: Extent,
 ) {
     if directory.with(|state| state.without_flush.contains(member)) {
         return sleep(GRACE_PERIOD).await;
@@ -270,7 +304,7 @@ async fn flush_member(
                 node,
                 version,
                 names: names.map(<[String]>::to_vec),
-                awaits_replies: awaiting == Awaiting::Replies,
+                extent,
                 confirmed,
             })
         });
@@ -319,13 +353,13 @@ pub(super) fn note_without_flush(directory: &Directory, member: &NodeId) {
 /// Like [`flush`], but a member that hangs delays the stop only by [`CONFIRMATION_TIMEOUT`]. While
 /// `is_busy`, its messages may merely be waiting for the mailbox.
 async fn flush_in_time(
-    directory: &Directory,
+    directory: &Arc<Directory>,
     names: Option<Vec<String>>,
     is_busy: impl Fn() -> bool,
 ) {
     tokio::select! {
         biased;
-        () = flush(directory, names.clone(), Awaiting::Arrival) => {}
+        () = flush(directory, names.clone(), Extent::Arrival) => {}
         () = until_overdue(is_busy) => tracing::warn!(
             ?names,
             "a stop continues although another node has not confirmed its messages within \
@@ -437,7 +471,8 @@ impl ClusterGroups {
 
     /// Waits until the tells that any node has accepted for a member of a group are in its mailbox.
     pub(crate) async fn flush_tells<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
-        self.flush_tells_to(self.target_of(actor)).await;
+        let names = vec![self.target_of(actor)];
+        flush(&self.directory, Some(names), Extent::Arrival).await;
     }
 
     /// Returns whether the links hold messages for a member of a group.
@@ -455,23 +490,18 @@ impl ClusterGroups {
         self.finish_calls_to(self.target_of(actor))
     }
 
-    /// Announces that a singleton accepts no further buffered tell, and waits until the earlier ones
-    /// are in its mailbox. Limit the time.
+    /// Waits until the buffered tells that any node sends to a singleton without a successor are in
+    /// its mailbox. The nodes then send it no further ones. Limit the time.
     #[doc(hidden)]
     pub fn flush_buffered_tells<M: RemoteMessage>(
         &self,
         singleton: &ActorRef<M>,
     ) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        self.announce_singleton_stop(singleton);
-        self.flush_tells_to(self.target_of(singleton))
+        self.flush_buffers_for(self.target_of(singleton))
     }
 
-    fn flush_tells_to(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        Box::pin(flush(
-            &self.directory,
-            Some(vec![target]),
-            Awaiting::Arrival,
-        ))
+    fn flush_buffers_for(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
+        Box::pin(flush(&self.directory, Some(vec![target]), Extent::Buffers))
     }
 
     fn finish_calls_to(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
@@ -479,7 +509,7 @@ impl ClusterGroups {
             let Some(local) = self.directory.announce(&target) else {
                 return;
             };
-            flush(&self.directory, local.names, Awaiting::Replies).await;
+            flush(&self.directory, local.names, Extent::Replies).await;
             while local.asks.are_pending() {
                 sleep(CHECK_INTERVAL).await;
             }

@@ -54,12 +54,7 @@ pub(crate) async fn run(
     let began = Instant::now();
     let mut backlogs = super::cycles::BacklogWatch::new();
     while let Some((me, metadata, members)) = members.look() {
-        // A member that only gossips has no address, and so no link and no directory.
-        let lacks_links = |member: &&MemberInfo| member.record.metadata.stream_addr.is_none();
-        let without_links = members.iter().filter(lacks_links);
-        let without_links = Vec::from_iter(without_links.map(|member| member.id.clone()));
-
-        let (mut transmits, differs) = directory.with(|state| {
+        let (transmits, differs) = directory.with(|state| {
             let replica = &mut state.replica;
 
             // This does nothing unless the node has rejoined under a new boot.
@@ -89,7 +84,6 @@ pub(crate) async fn run(
         if differs {
             directory.touch();
         }
-        transmits.retain(|(to, _)| !without_links.contains(to));
         send(&directory, transmits);
 
         // This loop runs at least once in each interval of anti-entropy, so the check needs no timer.
@@ -119,6 +113,7 @@ fn send(directory: &Directory, transmits: Vec<(NodeId, Gossip)>) {
         return;
     };
     let mut transmits = VecDeque::from(transmits);
+    transmits.retain(|(to, _)| links.has_links(to));
     while let Some((to, gossip)) = transmits.pop_front() {
         let there = links.remote::<Gossip>(&to, TARGET).on(Lane::Control);
         match there.try_tell(gossip) {

@@ -29,7 +29,7 @@ use super::machine::age;
 use crate::agent::AgentHandle;
 use crate::membership::NodeId;
 use crate::remote::endpoint::{Endpoint, Entrance, Offered};
-use crate::remote::{Lane, Links, LinksShared, OpenRefusal, RemoteMessage};
+use crate::remote::{CodecError, Lane, Links, LinksShared, OpenRefusal, RemoteMessage};
 
 /// The endpoint that serves a [`Request`], and the prefix of its name.
 const TARGET: &str = "~waivers/request";
@@ -318,7 +318,7 @@ impl Endpoint<Request> for RequestEndpoint {
         Box::pin(pending())
     }
 
-    fn undecodable(&self, sender: &NodeId, _: &[u8]) {
-        tracing::warn!(%sender, "failed to decode a request for the precedence for singletons");
+    fn undecodable(&self, sender: &NodeId, _: &[u8], error: &CodecError) {
+        tracing::warn!(%sender, %error, "failed to decode a request for the precedence for singletons");
     }
 }

@@ -77,8 +77,8 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 ///   handle those too, [configure](Self::configure_actor) [`drain`](Child::drain). The actor then also
 ///   handles its mailbox after it has lost its majority, so it can overlap with its successor.
 /// - Once the name is withdrawn, other actors' calls wait for the next holder. If the old holder's
-///   handler waits for such a caller, on any node, that caller's tells are buffered for the next
-///   holder. The caller's ask keeps waiting, so the handover then exceeds its time.
+///   handler or task waits for such a caller, on any node, that caller's tells are buffered for the
+///   next holder. The caller's ask keeps waiting, so the handover then exceeds its time.
 /// - A node that stops or leaves hands over its singletons one at a time, in reverse start order.
 ///   They can therefore tell each other while they finish their calls.
 /// - A handover does not wait for a deferred `Reply` that was forwarded in a *tell* on the holder's
@@ -370,7 +370,7 @@ impl NameHolder {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
 
-            // If the singleton has no successor, other nodes have sent their buffered tells here.
+            // If the singleton has no successor, its callers send their buffered tells here.
             groups.flush_buffered_tells(actor).await;
             while !task_wait.is_over(has_work, has_tasks) {
                 sleep(DRAIN_CHECK_INTERVAL).await;
@@ -395,6 +395,7 @@ impl NameHolder {
             tracing::warn!(
                 singleton = &*self.name,
                 queued = actor.queue_depth(),
+                has_stashed = actor.has_stashed(),
                 "the singleton stops at once, because this node has lost its majority or its lease, \
                  or was not confirmed after a pause; queued asks go to the next holder, and tells become dead letters"
             );
@@ -402,6 +403,7 @@ impl NameHolder {
             tracing::warn!(
                 singleton = &*self.name,
                 queued = actor.queue_depth(),
+                has_stashed = actor.has_stashed(),
                 "the singleton did not finish its calls within {DRAIN_TIMEOUT:?} of a handover; \
                  the queued asks go to the next holder if there is one, and the tells become dead letters"
             );

@@ -31,6 +31,9 @@ enum Msg {
     Delay,
     /// Makes the singleton ask the worker for this many notices.
     Job(usize),
+    /// Makes a task of the singleton ask the worker for one notice, which that sends after a second.
+    JobInTask,
+    JobDone,
     /// Like a job with one notice, but first outlasts a handover.
     SlowJob,
     /// Makes the singleton ask the key with this number for four notices.
@@ -133,8 +136,14 @@ impl Actor for Member {
         }
     }
 
-    async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+    async fn handle(&mut self, message: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         match message {
+            Msg::JobInTask => {
+                let worker = self.peer.clone();
+                let work = async move { worker.ask(Msg::LateWork).await.unwrap() };
+                cx.pipe(work, |()| Msg::JobDone).await;
+            }
+            Msg::JobDone => self.log.locked().jobs += 1,
             Msg::Delay => sleep(2 * SECOND + SECOND / 5).await,
             Msg::Job(count) => {
                 self.peer.ask(|done| Msg::Work(count, done)).await?;
@@ -629,6 +638,35 @@ fn old_holder_waits_for_the_buffered_tells_that_are_on_their_way() {
 
     scene.cluster.join(stopping);
     scene.assert_handled(1, 5);
+}
+
+#[test]
+fn old_holder_waits_for_a_buffer_that_it_outpaces() {
+    // The successor stops shortly before the old holder's backlog ends. The holder is then idle
+    // whenever the buffer waits for the credit of its link.
+    let mut scene = Scene::with_worker_on(NEXT).declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(1, BUFFER_CAPACITY);
+    scene.send_late_jobs(0, 0);
+    let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
+
+    scene.cluster.run_for(4 * SECOND + SECOND / 4);
+    scene.cluster.delay_packets(FIRST, SECOND / 10);
+    scene.terminate(NEXT, "z");
+    scene.cluster.join(stopping);
+    scene.assert_handled(1, BUFFER_CAPACITY);
+}
+
+#[test]
+fn task_of_the_old_holder_can_wait_for_a_caller() {
+    for worker in [FIRST, 1] {
+        let mut scene = Scene::with_worker_on(worker).declare(&[FIRST, NEXT]);
+        scene.cluster.on(FIRST, async |program| {
+            let singleton = program.node.groups().named("z");
+            assert!(singleton.tell(Msg::JobInTask).await.is_ok());
+        });
+        scene.stop_first(Stop::TreeFirst);
+        scene.assert_handled(1, 1);
+    }
 }
 
 #[test]

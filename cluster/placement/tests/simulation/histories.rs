@@ -1,11 +1,14 @@
 //! Random histories: a cluster grows from one node to five, has faults, and shrinks to one.
 
+use std::future::ready;
 use std::time::Duration;
 
 use treewarden_cluster::remote::LinkCount;
+use treewarden_placement::keyed::Keyed;
 use treewarden_test_support::seeds::for_seeds;
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
+use super::program::Worker;
 use super::warnings::Warnings;
 
 const MACHINES: usize = 5;
@@ -40,6 +43,16 @@ impl History {
     fn shuffled(&mut self, mut machines: Vec<usize>) -> Vec<usize> {
         self.cluster.random.shuffle(&mut machines);
         machines
+    }
+
+    /// Makes a node a host of keys, whose protocol has further messages.
+    fn host_keys(&mut self, machine: usize) {
+        self.cluster.on(machine, async |program| {
+            let journal = program.journal.clone();
+            let factory = move |_| ready(Ok(Worker(journal.clone())));
+            let keyed = Keyed::new("keys", &program.node, factory);
+            program.tree.start_child(keyed).await.unwrap();
+        });
     }
 
     /// Starts a machine. Half of the time, the next step follows in the same instant.
@@ -144,17 +157,21 @@ fn one_singleton_runs_and_is_found_through_random_histories() {
 
 #[test]
 fn rolling_restarts_report_no_lost_messages() {
-    const LOSSES: [LinkCount; 5] = [
+    const LOSSES: [LinkCount; 6] = [
         LinkCount::MessagesUnsent,
         LinkCount::MessagesNacked,
         LinkCount::MessagesMisdirected,
         LinkCount::MessagesRefused,
         LinkCount::MessagesDiscarded,
+        LinkCount::RepliesUnsent,
     ];
     for_seeds(4, |seed| {
         let warnings = Warnings::collect();
         let mut history = History::new(seed);
         (0..MACHINES).for_each(|machine| history.start(machine));
+        for machine in history.cluster.nodes() {
+            history.host_keys(machine);
+        }
         history.cluster.until_serving();
 
         for machine in history.shuffled(history.cluster.nodes()) {
@@ -162,6 +179,7 @@ fn rolling_restarts_report_no_lost_messages() {
             let nodes = Vec::from_iter(nodes.map(|one| history.cluster.program(one).node.clone()));
             history.stop(machine);
             history.start(machine);
+            history.host_keys(machine);
             history.cluster.until_serving();
 
             for node in nodes {
@@ -175,7 +193,7 @@ fn rolling_restarts_report_no_lost_messages() {
 }
 
 #[test]
-fn member_that_only_gossips_is_not_dialed() {
+fn member_that_only_gossips_is_not_dialed_and_delays_no_stop() {
     let mut cluster = Cluster::new(0, 2, Duration::ZERO);
     cluster.start(0, Kind::Candidate);
     cluster.start(1, Kind::Watcher);
@@ -184,5 +202,16 @@ fn member_that_only_gossips_is_not_dialed() {
     let node = cluster.program(0).node.clone();
     let before = node.counters().count(LinkCount::DialsFailed);
     cluster.run_for(30 * SECOND);
+    assert_eq!(node.counters().count(LinkCount::DialsFailed), before);
+
+    let began_at = cluster.now;
+    cluster.on(0, async |program| {
+        let actor = program.node.system().spawn(Worker(program.journal.clone()));
+        program.node.groups().join("drained", &actor).unwrap();
+        actor.drain();
+        actor.closed().await;
+        program.tree.shutdown().await;
+    });
+    assert!(cluster.now - began_at < SECOND / 2);
     assert_eq!(node.counters().count(LinkCount::DialsFailed), before);
 }

@@ -205,8 +205,11 @@ impl InboundLink<'_> {
         let entry = match self.connect(channel, target, message, *version, *spent) {
             Ok(open) => IncomingChannel::Open(open),
             Err(reason) => {
-                let counters = &self.answering.counters;
-                counters.add(LinkCount::MessagesMisdirected, messages as u64);
+                // Treewarden's own protocols learn in this way that a node lacks a component.
+                if is_of_application(message) || reason != OpenRefusal::UnknownTarget {
+                    let counters = &self.answering.counters;
+                    counters.add(LinkCount::MessagesMisdirected, messages as u64);
+                }
                 for _ in 0..messages {
                     self.answering.send(&Frame::OpenRefused { channel, reason });
                 }

@@ -10,7 +10,7 @@ use treewarden_membership::swim::NodeId;
 use treewarden_runtime::MessageContext;
 
 use super::channel::{Channel, Inbound, Receiver, Start};
-use crate::{frame::OpenRefusal, message::RemoteMessage};
+use crate::{codec::CodecError, frame::OpenRefusal, message::RemoteMessage};
 
 /// A receiver of messages from other nodes. Its methods run in a link's reader, and must not block.
 pub trait Endpoint<M>: Send + Sync + 'static {
@@ -21,7 +21,7 @@ pub trait Endpoint<M>: Send + Sync + 'static {
     fn capacity(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
     /// Reports a message that failed to decode. Its sender is notified.
-    fn undecodable(&self, sender: &NodeId, payload: &[u8]);
+    fn undecodable(&self, sender: &NodeId, payload: &[u8], error: &CodecError);
 }
 
 /// The result of [`Endpoint::offer`].

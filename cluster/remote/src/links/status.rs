@@ -4,7 +4,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::NodeId;
 use treewarden_runtime::ActorId;
 
-use super::{Links, Shared};
+use super::{Links, Shared, directory::Location};
 use crate::lane::Lane;
 
 /// The state of the links between this node and another.
@@ -51,6 +51,13 @@ impl Shared {
         let callers = self.callers.locked();
         let is_caller = |lane| callers.contains_key(&(node.clone(), lane));
         Lane::ALL.into_iter().any(is_caller)
+    }
+
+    /// Returns whether a node has an address for links, or has opened one. A member that only gossips
+    /// has neither, and each request to it would wait for the backoff of its dial.
+    #[doc(hidden)]
+    pub fn has_links(&self, node: &NodeId) -> bool {
+        self.directory.locate(node) != Location::Unknown || self.is_called_by(node)
     }
 
     /// Returns whether received messages wait on this node for the mailbox of any actor.

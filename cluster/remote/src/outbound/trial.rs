@@ -17,7 +17,7 @@ pub(crate) fn tried<M: RemoteMessage>(
     site: Site,
 ) -> Result<Outgoing, CodecError> {
     if trial::is_needed()
-        && let Err(error) = run(&outgoing.payload, site, decode::<M>, M::IS_SELF_DESCRIBING)
+        && let Err(error) = run(&outgoing.payload, site, decode::<M>, M::MUST_DECODE)
     {
         outgoing.disarm();
         return Err(error);
@@ -37,13 +37,12 @@ fn run(
     message: &Encoded,
     site: Site,
     decode: fn(&[u8]) -> Result<Reencode, String>,
-    is_derived: bool,
+    must_decode: bool,
 ) -> Result<(), CodecError> {
     match trial::run(&message.clone().into_vec(), site, decode) {
         Ok(()) => Ok(()),
-        // A handwritten codec may be meant for a receiver with another type, so only a type that
-        // its format cannot support is refused.
-        Err(Failed::Undecodable { cause, accepts_any }) if !is_derived => {
+        // No receiver can decode a type that its format does not support.
+        Err(Failed::Undecodable { cause, accepts_any }) if !must_decode => {
             if accepts_any {
                 Err(CodecError::Failed(cause))
             } else {

@@ -449,8 +449,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 () = self.state.until_lost(next) => format!("{next} has lost its session"),
             };
 
-            self.counts.lost.fetch_add(1, Ordering::Relaxed);
-            tracing::warn!(kind = self.name(), %range, error, "failed to hand an accepted message to the next owner");
+            self.note_lost_in_handoff(range, &error);
         }
         sent
     }

@@ -19,7 +19,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_cluster::membership::NodeId;
 use treewarden_cluster::remote::endpoint::{Endpoint, Entrance, Offered};
-use treewarden_cluster::remote::{OpenRefusal, RemoteMessage};
+use treewarden_cluster::remote::{CodecError, OpenRefusal, RemoteMessage};
 use treewarden_entities::ShardId;
 use treewarden_entities::internal::NotTaken;
 use treewarden_runtime::plumbing::guest;
@@ -170,8 +170,8 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<IngressMsg<K, M>> for Ingress<K, M
         })
     }
 
-    fn undecodable(&self, sender: &NodeId, _: &[u8]) {
-        self.exposure.kind.note_undecodable(&sender.name);
+    fn undecodable(&self, sender: &NodeId, _: &[u8], error: &CodecError) {
+        self.exposure.kind.note_undecodable(&sender.name, error);
     }
 }
 
@@ -358,8 +358,8 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, 
         Box::pin(async {})
     }
 
-    fn undecodable(&self, sender: &NodeId, payload: &[u8]) {
-        self.kind.note_undecodable(&sender.name);
+    fn undecodable(&self, sender: &NodeId, payload: &[u8], error: &CodecError) {
+        self.kind.note_undecodable(&sender.name, error);
         if let Ok((range, token, _)) = handoff_of(payload) {
             self.kind.skip_handed_over(range, token);
         }

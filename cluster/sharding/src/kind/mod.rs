@@ -49,6 +49,9 @@ use crate::table::{Owner, Range, range_count};
 const HANDOFF_SEGMENT: &str = "parcels";
 
 /// An entity [`Key`] that can be sent to other nodes. Every key with `serde` support implements it.
+///
+/// A key is encoded in postcard, whatever the encoding of its message. It therefore cannot contain a
+/// JSON value, a tagged or untagged enum, or a flattened struct.
 pub trait RemoteKey: Key + Serialize + DeserializeOwned {}
 
 impl<K: Key + Serialize + DeserializeOwned> RemoteKey for K {}

@@ -14,7 +14,9 @@ use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeName;
-use treewarden_cluster::remote::{Lane, OpenRefusal, RemoteAskError, RemoteMessage, RemoteRef};
+use treewarden_cluster::remote::{
+    CodecError, Lane, OpenRefusal, RemoteAskError, RemoteMessage, RemoteRef,
+};
 use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{AskError, Failure, MessageContext, Reply, TellError};
 
@@ -109,6 +111,8 @@ pub(super) struct Relations {
     known: Mutex<HashMap<NodeName, Known>>,
     /// When a message that this node could not decode was last logged.
     warned_at: Mutex<Option<Instant>>,
+    /// When a message that a handoff has lost was last logged.
+    loss_warned_at: Mutex<Option<Instant>>,
 }
 
 struct Known {
@@ -275,13 +279,27 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     }
 
     /// Counts and logs a message of another node that this node could not decode.
-    pub(super) fn note_undecodable(&self, sender: &NodeName) {
+    pub(super) fn note_undecodable(&self, sender: &NodeName, error: &CodecError) {
         self.counts.incompatible.fetch_add(1, Ordering::Relaxed);
         if claim_warning(&mut self.relations.warned_at.locked()) {
+            // The cause can quote a value of any length from the message.
+            let error: String = error.to_string().chars().take(500).collect();
             tracing::warn!(
-                kind = self.name(), %sender, message_type = M::NAME, version = M::VERSION,
+                kind = self.name(), %sender, message_type = M::NAME, version = M::VERSION, error,
                 "failed to decode a message for an entity; its sender probably runs another \
                  version of the program"
+            );
+        }
+    }
+
+    /// Counts and logs an accepted message that did not reach the next owner of its range.
+    pub(super) fn note_lost_in_handoff(&self, range: Range, error: &str) {
+        self.counts.lost.fetch_add(1, Ordering::Relaxed);
+        if claim_warning(&mut self.relations.loss_warned_at.locked()) {
+            tracing::warn!(
+                kind = self.name(), %range, error,
+                "failed to hand an accepted message to the next owner; it and any further ones are \
+                 counted as lost"
             );
         }
     }

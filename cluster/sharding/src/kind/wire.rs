@@ -130,6 +130,8 @@ where
 {
     const NAME: &'static str = M::NAME;
     const VERSION: u32 = M::VERSION | INGRESS_FLAG;
+    /// The owner decodes the same type, or a version of it.
+    const MUST_DECODE: bool = true;
 
     fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
         match self {
@@ -270,6 +272,8 @@ where
 {
     const NAME: &'static str = M::NAME;
     const VERSION: u32 = M::VERSION | INGRESS_FLAG;
+    /// The owner decodes the same type, or a version of it.
+    const MUST_DECODE: bool = true;
 
     fn encode(&self, out: &mut Payload) -> Result<(), CodecError> {
         out.postcard(&(self.range, self.token))?;

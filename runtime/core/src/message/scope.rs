@@ -13,6 +13,7 @@
 
 use std::{
     cell::{Cell, RefCell},
+    ops::RangeInclusive,
     sync::Arc,
 };
 use tracing::span::EnteredSpan;
@@ -80,6 +81,17 @@ impl Waiter {
         match self {
             Self::Actor(actor) | Self::Task { actor, .. } => actor,
         }
+    }
+
+    /// Returns the range that contains only the handler of an actor.
+    pub(crate) fn handler_of(actor: usize) -> RangeInclusive<Self> {
+        Self::Actor(actor)..=Self::Actor(actor)
+    }
+
+    /// Returns the range of an actor's tasks from the number `first` on.
+    pub(crate) fn tasks_of(actor: usize, first: u64) -> RangeInclusive<Self> {
+        let task = |number| Self::Task { actor, number };
+        task(first)..=task(u64::MAX)
     }
 }
 

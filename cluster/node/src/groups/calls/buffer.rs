@@ -22,7 +22,7 @@ use tokio::{
 use treewarden_base::{env::HashMap, sync::MutexExt};
 use treewarden_runtime::plumbing::waits::Caller;
 
-use crate::groups::{ClusterGroups, cycles::Diversion};
+use crate::groups::{Address, ClusterGroups, cycles::Diversion, drain::RETIRING};
 
 /// The number of tells that a buffer holds. The buffers that were opened without a search share it.
 const CAPACITY: usize = 10_000;
@@ -56,6 +56,8 @@ pub(super) struct Origin {
     pub(super) refusals: Notify,
     /// Whether a tell that was buffered for it has failed.
     is_closed: AtomicBool,
+    /// Whether this node has confirmed its last flush, and so must send it no further tell.
+    is_flushed: AtomicBool,
     has_warned: AtomicBool,
 }
 
@@ -65,8 +67,28 @@ impl Origin {
             singleton: singleton.clone(),
             refusals: Notify::new(),
             is_closed: AtomicBool::new(false),
+            is_flushed: AtomicBool::new(false),
             has_warned: AtomicBool::new(false),
         })
+    }
+
+    /// Returns whether this node steps down, and the name gets no holder after this singleton. A node
+    /// stays a candidate during its handover, but is not its own successor.
+    pub(super) fn has_no_successor(&self, groups: &ClusterGroups) -> bool {
+        let Diversion { name, address } = &self.singleton;
+        let retiring = groups.is_member(RETIRING, address).then_some(&address.node);
+        let has_holder = groups.whereis(name).is_some_and(|found| found.is_reachable);
+        !has_holder && groups.is_deserted(name, retiring) == Some(true)
+    }
+
+    /// Returns whether the buffered tells go back to this singleton, because it has no successor and
+    /// still handles its backlog.
+    pub(super) fn takes_tells_back(&self, groups: &ClusterGroups) -> bool {
+        let address = &self.singleton.address;
+        !self.is_flushed.load(Ordering::Relaxed)
+            && self.has_no_successor(groups)
+            && groups.is_member(RETIRING, address)
+            && !groups.is_stopped(address)
     }
 
     /// Makes the callers wait again. One that never pauses would otherwise keep its buffer, and never
@@ -149,6 +171,25 @@ impl Buffers {
         });
         of_name.by_caller.insert(caller, Arc::downgrade(&buffer));
         buffer
+    }
+
+    /// Waits while tells go back to `old_holder`. The remaining ones then wait for another holder.
+    pub(in crate::groups) async fn finish_for(&self, groups: &ClusterGroups, old_holder: &Address) {
+        let find = || {
+            let by_name = self.by_name.locked();
+            let mut origins = by_name.values().map(|of_name| &of_name.origin);
+            origins
+                .find(|origin| origin.singleton.address == *old_holder)
+                .cloned()
+        };
+
+        // The origin is removed when its last tell has been sent.
+        while let Some(origin) = find() {
+            if !origin.takes_tells_back(groups) {
+                return origin.is_flushed.store(true, Ordering::Relaxed);
+            }
+            sleep(CHECK_INTERVAL).await;
+        }
     }
 
     /// Waits until all tells are sent, for at most [`LEAVE_TIMEOUT`]. The others fail when the links

@@ -7,14 +7,17 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use treewarden_runtime::{MessageContext, Reply, plumbing::waits::Inspected};
+use treewarden_runtime::{
+    MessageContext, Reply,
+    plumbing::waits::{Code, Inspected},
+};
 
 use super::{CallWait, Diversion, Party};
 use crate::{
     groups::{Address, ClusterGroups, Directory},
     membership::NodeId,
     remote::{
-        Links, OpenRefusal, RemoteMessage,
+        CodecError, Links, OpenRefusal, RemoteMessage,
         endpoint::{Endpoint, Entrance, Offered},
     },
 };
@@ -80,7 +83,7 @@ impl Endpoint<Request> for Inspector {
             return Offered::Gone(request);
         };
         let Located { actor, elsewhere } = locate(&ClusterGroups::new(directory), &request.party);
-        let findings = actor.map(|actor| inspect(&actor, &request.goal));
+        let findings = actor.map(|actor| inspect(&actor, Code::Handler, &request.goal));
         let mut findings = findings.unwrap_or_default();
         findings.awaited.extend(elsewhere);
         request.reply.send(findings);
@@ -92,15 +95,15 @@ impl Endpoint<Request> for Inspector {
         Box::pin(pending())
     }
 
-    fn undecodable(&self, sender: &NodeId, _: &[u8]) {
-        tracing::warn!(%sender, "failed to decode a request to inspect the waits of an actor");
+    fn undecodable(&self, sender: &NodeId, _: &[u8], error: &CodecError) {
+        tracing::warn!(%sender, %error, "failed to decode a request to inspect the waits of an actor");
     }
 }
 
 /// Returns what an actor of this node waits for, and ends the waits that the goal names.
-pub(super) fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
+pub(super) fn inspect(actor: &Inspected, code: Code, goal: &Goal) -> Findings {
     let mut findings = Findings::default();
-    for found in actor.external_waits() {
+    for found in actor.external_waits(code) {
         let Some(CallWait { party, is_tell }) = CallWait::of(&found.subject) else {
             continue;
         };

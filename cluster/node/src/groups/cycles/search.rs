@@ -6,11 +6,11 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::env::{HashMap, HashSet};
 use treewarden_runtime::{
     MessageContext,
-    plumbing::waits::{IndirectWait, Inspected},
+    plumbing::waits::{Code, IndirectWait, Inspected},
 };
 
 use super::{
-    Party,
+    Diversion, Party,
     inspection::{Findings, Goal, Located, Request, TARGET, inspect, locate},
 };
 use crate::{
@@ -116,8 +116,16 @@ impl Search {
             self.goal.refuses_tells = false;
         }
 
+        // The next holder of a singleton also waits for the tasks of the old one.
+        let is_nameless = |one: &Diversion| self.groups.is_nameless(&one.name, &one.address.target);
+        let code = if self.goal.singleton.as_ref().is_some_and(is_nameless) {
+            Code::HandlerAndTasks
+        } else {
+            Code::Handler
+        };
+
         let me = self.goal.origin.node.clone();
-        let findings = inspect(&self.origin, &self.goal);
+        let findings = inspect(&self.origin, code, &self.goal);
         self.act_on(&findings, &me);
         let mut unvisited = findings.awaited;
 
@@ -224,7 +232,7 @@ impl Search {
         if let Some(actor) = actor.filter(|actor| actor.identity() != self.origin.identity()) {
             let wait = self.origin.wait_indirectly_for(&actor, handled);
             self.indirect_waits.push(wait);
-            findings = inspect(&actor, &self.goal);
+            findings = inspect(&actor, Code::Handler, &self.goal);
         }
         findings.awaited.extend(elsewhere);
         findings
@@ -235,7 +243,8 @@ impl Search {
         let directory = &self.groups.directory;
         let can_respond = directory
             .with(|state| state.replica.is_reachable(node) && !state.without_flush.contains(node));
-        let Some(links) = directory.links().filter(|_| can_respond) else {
+        let links = directory.links();
+        let Some(links) = links.filter(|links| can_respond && links.has_links(node)) else {
             return Findings::default();
         };
         let there = links.remote::<Request>(node, TARGET).on(Lane::Control);

@@ -21,6 +21,7 @@ use crate::{
         endpoint::{Endpoint, Offered},
         exposed::{Exposed, Holder},
     },
+    message::is_of_application,
 };
 
 pub(crate) enum Receiver<M> {
@@ -154,7 +155,9 @@ impl<M: Send + 'static> Mailbox<M> {
 
     pub(super) fn undecodable(&self, sequence: u64, payload: &[u8], error: &CodecError) {
         match &self.target {
-            Receiver::Endpoint(endpoint) => endpoint.undecodable(&self.answering.caller, payload),
+            Receiver::Endpoint(endpoint) => {
+                endpoint.undecodable(&self.answering.caller, payload, error)
+            }
             Receiver::Actor(actor) => {
                 let holder = self.holder.as_ref().expect("an actor has a name");
                 let path = actor.path();
@@ -166,15 +169,15 @@ impl<M: Send + 'static> Mailbox<M> {
 
     pub(super) fn refused(&self, sequence: u64, reason: Nack) {
         let counters = self.answering.counters();
-        counters.add(
-            match reason {
-                Nack::Undecodable => LinkCount::MessagesUndecodable,
-                Nack::Full | Nack::TooHeavy | Nack::Stopped | Nack::Gone => {
-                    LinkCount::MessagesRefused
-                }
-            },
-            1,
-        );
+        let is_own_protocol = |holder: &Holder| !is_of_application(holder.message);
+        match reason {
+            Nack::Undecodable => counters.add(LinkCount::MessagesUndecodable, 1),
+            // Treewarden's own protocols expect that a component stops.
+            Nack::Stopped | Nack::Gone if self.holder.as_ref().is_some_and(is_own_protocol) => {}
+            Nack::Full | Nack::TooHeavy | Nack::Stopped | Nack::Gone => {
+                counters.add(LinkCount::MessagesRefused, 1);
+            }
+        }
         if let Receiver::Actor(actor) = &self.target {
             tracing::debug!(path = %actor.path(), ?reason, "a message from another node was not accepted");
         }

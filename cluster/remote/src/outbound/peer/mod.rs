@@ -607,7 +607,8 @@ impl Peer {
                 sequence,
                 reason,
             } => {
-                self.counters.add(LinkCount::MessagesNacked, 1);
+                let lacks_receiver = matches!(reason, Nack::Stopped | Nack::Gone);
+                self.count_nacked(1, lacks_receiver);
                 let (mut error, note) = RemoteAskError::from_nack(reason);
 
                 // `note_undecodable` logs the failure, and returns whether the receiver is an
@@ -623,7 +624,7 @@ impl Peer {
                     _ => None,
                 };
                 if unfinished.is_some() {
-                    self.counters.add(LinkCount::MessagesNacked, 1);
+                    self.count_nacked(1, lacks_receiver);
                 }
 
                 // A nack names its message by the position on the channel. For a tell, no ask
@@ -764,13 +765,21 @@ impl Peer {
         if refused.is_empty() {
             return;
         }
-        self.counters
-            .add(LinkCount::MessagesNacked, refused.end - refused.start);
+        let lacks_receiver = reason == OpenRefusal::UnknownTarget;
+        self.count_nacked(refused.end - refused.start, lacks_receiver);
 
         // Replies can carry only an `AskError`. A remote ask returns the more precise note instead.
         let note = RemoteAskError::NotOpened(reason);
         let sequences = refused.start..=refused.end - 1;
         self.fail_asks(channel, sequences, AskError::Dead, Some(&note));
+    }
+
+    /// Counts refused messages. Treewarden's own protocols expect that a component is missing or stops.
+    fn count_nacked(&self, messages: u64, lacks_receiver: bool) {
+        let is_expected = lacks_receiver && self.locked().has_only_own_protocols();
+        if !is_expected {
+            self.counters.add(LinkCount::MessagesNacked, messages);
+        }
     }
 
     /// See [`State::close_gone`]. Call this before failing the channel's asks, so that a caller's next

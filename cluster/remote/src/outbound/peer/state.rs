@@ -29,7 +29,7 @@ use crate::{
     credit::SendCredit,
     error::RemoteAskError,
     frame::{FRAGMENT_BYTES, Frame, SHUTDOWN_CHANNEL, WireContext},
-    message::{Exported, Outgoing, Sink, context_to_wire},
+    message::{Exported, Outgoing, Sink, context_to_wire, is_of_application},
     outbound::{
         monitor::MonitorInbox,
         ticket::{Unsent, Waiting},
@@ -204,6 +204,12 @@ impl State {
         let slot = self.channels.insert(channel);
         self.slot_of_key.insert(key, slot);
         slot
+    }
+
+    /// Returns whether all channels so far have belonged to Treewarden's own protocols.
+    pub(super) fn has_only_own_protocols(&self) -> bool {
+        let mut names = self.message_types.iter().map(|(name, _version)| name);
+        !names.any(|name| is_of_application(name))
     }
 
     pub(super) fn channel(&mut self, slot: ChannelId) -> &mut Channel {

@@ -152,6 +152,15 @@ impl<F> fmt::Debug for Reporting<'_, F> {
     }
 }
 
+/// The code of an actor whose waits an inspection follows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Code {
+    /// The handler, which keeps the actor from taking its next message.
+    Handler,
+    /// Also all its tasks, which a graceful stop waits for.
+    HandlerAndTasks,
+}
+
 /// An actor of any message type, as a search for cycles sees it.
 #[derive(Clone)]
 pub struct Inspected(Arc<dyn Target>);
@@ -195,14 +204,14 @@ impl Inspected {
         self.0.core().handled()
     }
 
-    /// Returns the external waits of the actor's handler, and of the local actors and tasks that it
+    /// Returns the external waits of the actor's `code`, and of the local actors and tasks that it
     /// waits for.
     ///
     /// All of those are probed, so the next call also returns the waits that are not reported yet.
     #[must_use]
-    pub fn external_waits(&self) -> Vec<FoundWait> {
+    pub fn external_waits(&self, code: Code) -> Vec<FoundWait> {
         let detector = self.0.core().system.deadlock_detector();
-        let waiters = detector.probe_from(&*self.0);
+        let waiters = detector.probe_from(&*self.0, code);
 
         let waits = WAITS.get();
         let waits = waits.locked();

@@ -113,18 +113,17 @@ impl<T> WaitGraph<T> {
         None
     }
 
-    /// Returns the handler of `actor`, and all waiters that it waits for, also through others.
+    /// Returns the waiters in `start`, and all those that they wait for, also through others.
     ///
     /// The search calls `follows` for each wait that it reaches, and ignores it if that returns `false`.
     pub(super) fn reach_of(
         &self,
-        actor: usize,
+        start: Vec<RangeInclusive<Waiter>>,
         follows: &mut dyn FnMut(&T) -> bool,
     ) -> Vec<RangeInclusive<Waiter>> {
-        let handler = |actor: usize| Waiter::Actor(actor)..=Waiter::Actor(actor);
         let mut reached = Vec::new();
         let mut visited = HashSet::new();
-        let mut unvisited = vec![handler(actor)];
+        let mut unvisited = start;
         while let Some(waiters) = unvisited.pop() {
             if !visited.insert(*waiters.start()) {
                 continue;
@@ -134,12 +133,11 @@ impl<T> WaitGraph<T> {
                     _ if !follows(self.get(wait)) => {}
                     Awaited::Actors(ref actors) => {
                         for actor in actors {
-                            unvisited.push(handler(*actor));
+                            unvisited.push(Waiter::handler_of(*actor));
                         }
                     }
                     Awaited::Tasks { actor, first, .. } => {
-                        let task = |number| Waiter::Task { actor, number };
-                        unvisited.push(task(first)..=task(u64::MAX));
+                        unvisited.push(Waiter::tasks_of(actor, first));
                     }
                 }
             }

@@ -15,6 +15,7 @@ use treewarden_base::sync::MutexExt;
 use super::{
     DeadlockDetector, Target,
     cycle::{Cycle, Step},
+    external::Code,
     graph::{Awaited, WaitGraph, WaitId},
 };
 use crate::{
@@ -256,7 +257,15 @@ impl Waits {
 
 impl DeadlockDetector {
     /// Probes an actor and everything that it is known to wait for, and returns those waiters.
-    pub(super) fn probe_from(&self, actor: &dyn Target) -> Vec<RangeInclusive<Waiter>> {
+    pub(super) fn probe_from(&self, actor: &dyn Target, code: Code) -> Vec<RangeInclusive<Waiter>> {
+        let mut start = vec![Waiter::handler_of(actor.address())];
+        if code == Code::HandlerAndTasks
+            && let Some(tasks) = actor.core().running_tasks()
+        {
+            start.push(Waiter::tasks_of(actor.address(), 0));
+            tasks.probe();
+        }
+
         let mut awaited = Vec::new();
         let mut follows = |entry: &Entry| {
             let is_blocking = entry.is_blocking();
@@ -266,7 +275,7 @@ impl DeadlockDetector {
             is_blocking
         };
         let waits = self.waits.locked();
-        let waiters = waits.graph.reach_of(actor.address(), &mut follows);
+        let waiters = waits.graph.reach_of(start, &mut follows);
         drop(waits);
 
         // A wait passes on a probe only once a second, which is too slow for a handover.

@@ -34,8 +34,8 @@ pub enum Error {
 }
 
 /// The remedy for a type that postcard does not support.
-const USE_THE_DERIVE: &str =
-    "use `#[derive(treewarden::RemoteMessage)]`, whose encoding supports it";
+const USE_THE_DERIVE: &str = "in a message, use `#[derive(treewarden::RemoteMessage)]`, whose encoding supports it; in a key or \
+     a replicated state, use another type";
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -10,7 +10,6 @@ use crate::{
     groups::{
         ClusterRef, ClusterTellError,
         calls::buffer::{Buffer, Delivery, Origin},
-        drain::RETIRING,
     },
     remote::{RemoteMessage, RemoteTellError},
 };
@@ -38,7 +37,7 @@ impl<M: RemoteMessage> Named<M> {
         message: M,
     ) -> Pin<Box<dyn Future<Output = Result<(), ClusterTellError<M>>> + Send + '_>> {
         Box::pin(async move {
-            if self.is_deserted_after(&buffer.origin) {
+            if buffer.origin.has_no_successor(&self.groups) {
                 return Err(self.tell_error(NoHolder::Deserted, message));
             }
             let reserved = tokio::select! {
@@ -118,26 +117,13 @@ impl<M: RemoteMessage> Named<M> {
     async fn until_only_origin_is_left(&self, origin: &Origin) -> ClusterRef<M> {
         let address = &origin.singleton.address;
         loop {
-            if self.is_deserted_after(origin)
-                && self.groups.is_member(RETIRING, address)
-                && !self.groups.is_stopped(address)
+            if origin.takes_tells_back(&self.groups)
                 && let Some(old_holder) = self.reference_at(address)
             {
                 return old_holder;
             }
             sleep(REDIAL_INTERVAL).await;
         }
-    }
-
-    /// Returns whether this node steps down, and the name gets no holder after `origin`. A node stays
-    /// a candidate during its handover, but is not its own successor.
-    fn is_deserted_after(&self, origin: &Origin) -> bool {
-        let address = &origin.singleton.address;
-        let retiring = self
-            .groups
-            .is_member(RETIRING, address)
-            .then_some(&address.node);
-        self.cached().is_none() && self.groups.is_deserted(&self.name, retiring) == Some(true)
     }
 
     /// Keeps a call from overtaking the buffered tells of its caller.
@@ -183,7 +169,7 @@ impl<M: RemoteMessage> Named<M> {
             let has_holder = self.cached().filter(needs_no_link).is_some();
             if has_holder {
                 had_holder_at = now;
-            } else if self.is_deserted_after(origin) {
+            } else if origin.has_no_successor(&self.groups) {
                 return NoHolder::Deserted;
             }
 
