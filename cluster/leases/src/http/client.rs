@@ -247,3 +247,17 @@ pub(super) fn with_secrets(
 pub(super) fn explain(error: &dyn std::error::Error) -> String {
     treewarden_base::text::with_sources(error.to_string(), error)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secret_can_have_letters_beyond_ascii() {
+        let headers = [("x-consul-token", "Zürich".to_owned())];
+        let request = with_secrets(Builder::new(), &headers).unwrap();
+        let value = &request.headers_ref().unwrap()["x-consul-token"];
+        assert_eq!(value.as_bytes(), "Zürich".as_bytes());
+        assert!(value.is_sensitive());
+    }
+}
