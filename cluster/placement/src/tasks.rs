@@ -33,6 +33,13 @@ impl TaskWait {
         (began_at.elapsed() >= TASK_TIME || !has_tasks()) && !has_work()
     }
 
+    /// Keeps a wait for something else from using up the time of the tasks.
+    pub(crate) fn extend(&mut self, time: Duration) {
+        if let Some(began_at) = &mut self.began_at {
+            *began_at += time;
+        }
+    }
+
     pub(crate) fn has_begun(&self) -> bool {
         self.began_at.is_some()
     }
@@ -41,4 +48,24 @@ impl TaskWait {
 pub(crate) fn has_tasks(host: &HostHandle) -> bool {
     let details = host.inspect().children;
     details.iter().any(|detail| &*detail.kind == "tasks")
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::advance;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn another_wait_does_not_use_up_the_time_of_the_tasks() {
+        let mut wait = TaskWait::default();
+        assert!(wait.is_over(|| false, || false));
+
+        advance(2 * TASK_TIME).await;
+        wait.extend(2 * TASK_TIME);
+        assert!(!wait.is_over(|| false, || true));
+
+        advance(TASK_TIME).await;
+        assert!(wait.is_over(|| false, || true));
+    }
 }

@@ -96,17 +96,15 @@ impl<S: Replicated> ReplicatedEntity<S> {
     /// Rejects a change whose key or state would be read back as another value, or that other regions
     /// could not reproduce by merging.
     fn check(&self, key: &S::Key, next: &S, record: &Record) -> Result<(), Failure> {
-        codec::try_out(key).map_err(|cause| {
+        let unreadable = |part: &str, cause: String| {
             Failure::msg(format!(
-                "rejected a change, because other regions could not read its key: {cause}"
+                "rejected a change, because its {part} could not be read back: {cause}; before you \
+                 change a stored type, see the documentation of `Replicated`"
             ))
-        })?;
+        };
+        codec::try_out(key).map_err(|cause| unreadable("key", cause))?;
         if self.nesting == Nesting::Limited {
-            codec::try_out(next).map_err(|cause| {
-                Failure::msg(format!(
-                    "rejected a change, because the state could not be read back: {cause}"
-                ))
-            })?;
+            codec::try_out(next).map_err(|cause| unreadable("state", cause))?;
         }
 
         let mut merged = self.state.clone();

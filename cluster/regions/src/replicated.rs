@@ -19,7 +19,8 @@ pub const STATE_BYTES_MAX: usize = 1 << 20;
 /// The key and the whole state are stored and sent with postcard. Equal states must encode to equal
 /// bytes, so use `BTreeMap` instead of `HashMap`. A change is rejected if postcard would not read its
 /// key or its state back, as with a JSON value, a tagged or untagged enum, or a variant after one with
-/// `#[serde(skip)]`.
+/// `#[serde(skip)]`. If values of such an enum are already stored, keep the numbers of its variants:
+/// put a unit variant without `skip` in the position of the skipped one.
 pub trait Replicated: Convergent + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// The type of the key that addresses an entity.
     type Key: RemoteKey;

@@ -290,8 +290,13 @@ async fn flush_member(
     names: Option<&[String]>,
     extent: Extent,
 ) {
+    // A node that cannot confirm has no buffers either.
+    let grace_period = match extent {
+        Extent::Arrival | Extent::Replies => GRACE_PERIOD,
+        Extent::Buffers => Duration::ZERO,
+    };
     if directory.with(|state| state.without_flush.contains(member)) {
-        return sleep(GRACE_PERIOD).await;
+        return sleep(grace_period).await;
     }
 
     let is_reachable = || directory.with(|state| state.replica.is_reachable(member));
@@ -323,7 +328,7 @@ async fn flush_member(
         match answer {
             Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) => {
                 note_without_flush(directory, member);
-                return sleep(GRACE_PERIOD).await;
+                return sleep(grace_period).await;
             }
             // The link has reached a limit of one of the two nodes. A later request can succeed.
             Err(

@@ -11,7 +11,7 @@ use std::{
 
 use tokio::{
     sync::Notify,
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 use treewarden_cluster::{
     ActorHandle, Node,
@@ -364,6 +364,7 @@ impl NameHolder {
         let has_work = || has_work(actor);
         let mut task_wait = TaskWait::default();
         let has_tasks = || host.as_ref().is_some_and(has_tasks);
+        let mut awaits_buffers = false;
         let finished = async {
             groups.finish_calls(actor).await;
             while !task_wait.is_over(has_work, has_tasks) {
@@ -371,7 +372,12 @@ impl NameHolder {
             }
 
             // If the singleton has no successor, its callers send their buffered tells here.
+            let flush_began_at = Instant::now();
+            awaits_buffers = true;
             groups.flush_buffered_tells(actor).await;
+            awaits_buffers = false;
+
+            task_wait.extend(flush_began_at.elapsed());
             while !task_wait.is_over(has_work, has_tasks) {
                 sleep(DRAIN_CHECK_INTERVAL).await;
             }
@@ -399,7 +405,7 @@ impl NameHolder {
                 "the singleton stops at once, because this node has lost its majority or its lease, \
                  or was not confirmed after a pause; queued asks go to the next holder, and tells become dead letters"
             );
-        } else if has_timed_out && (!task_wait.has_begun() || has_work()) {
+        } else if has_timed_out && (!task_wait.has_begun() || awaits_buffers || has_work()) {
             tracing::warn!(
                 singleton = &*self.name,
                 queued = actor.queue_depth(),

@@ -15,6 +15,7 @@ use treewarden_placement::singleton::Singleton;
 use treewarden_runtime::{Actor, AskError, Context, ExitReason, Failure, Mailbox, Overflow, Reply};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
+use super::warnings::Warnings;
 
 const BUFFER_CAPACITY: usize = 10_000;
 
@@ -654,6 +655,21 @@ fn old_holder_waits_for_a_buffer_that_it_outpaces() {
     scene.terminate(NEXT, "z");
     scene.cluster.join(stopping);
     scene.assert_handled(1, BUFFER_CAPACITY);
+}
+
+#[test]
+fn handover_warns_if_a_node_does_not_confirm_its_buffers() {
+    let warnings = Warnings::collect();
+    let mut scene = Scene::with_worker_on(1).declare(&[FIRST, NEXT]);
+    scene.send_late_jobs(0, 0);
+    scene.send_late_jobs(0, 0);
+    let stopping = scene.cluster.begin_stop(FIRST, Stop::TreeFirst);
+
+    // The calls are confirmed by now, and the backlog ends a second later.
+    scene.cluster.run_for(3 * SECOND + SECOND / 2);
+    scene.cluster.stall_links_for(1, 4 * SECOND);
+    scene.cluster.join(stopping);
+    assert_eq!(warnings.with("did not finish its calls").len(), 1);
 }
 
 #[test]

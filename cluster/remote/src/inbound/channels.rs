@@ -30,6 +30,8 @@ pub(super) struct RefusedChannel {
     target: String,
     message: String,
     version: u32,
+    /// Why the last attempt to open it has failed.
+    reason: OpenRefusal,
     /// The credit that the sender has spent on the dropped messages.
     spent: Window,
 }
@@ -185,43 +187,47 @@ impl InboundLink<'_> {
     /// Opens a refused channel if it has a receiver by now, and otherwise refuses these messages.
     #[cold]
     fn open_or_refuse(&mut self, channel: u32, messages: usize, bytes: usize) {
-        if !self.refuses_each_message {
-            let counters = &self.answering.counters;
-            return counters.add(LinkCount::MessagesMisdirected, messages as u64);
-        }
-
         let Some(IncomingChannel::Refused(mut refused)) = self.channels.remove(&channel.into())
         else {
             unreachable!("the caller has found the refused channel");
         };
         self.refused_channels -= 1;
 
-        let RefusedChannel {
-            target,
-            message,
-            version,
-            spent,
-        } = &mut *refused;
-        let entry = match self.connect(channel, target, message, *version, *spent) {
-            Ok(open) => IncomingChannel::Open(open),
-            Err(reason) => {
-                // Treewarden's own protocols learn in this way that a node lacks a component.
-                if is_of_application(message) || reason != OpenRefusal::UnknownTarget {
-                    let counters = &self.answering.counters;
-                    counters.add(LinkCount::MessagesMisdirected, messages as u64);
+        // The dialer of an earlier release has already failed all messages of the channel.
+        if self.refuses_each_message {
+            let RefusedChannel {
+                target,
+                message,
+                version,
+                spent,
+                ..
+            } = &*refused;
+            refused.reason = match self.connect(channel, target, message, *version, *spent) {
+                Ok(open) => {
+                    let open = IncomingChannel::Open(open);
+                    self.channels.insert(channel.into(), open);
+                    return;
                 }
-                for _ in 0..messages {
-                    self.answering.send(&Frame::OpenRefused { channel, reason });
-                }
-
-                // Only a sender that ignores its credit can reach the largest number.
-                spent.messages = spent.messages.saturating_add(messages as u32);
-                spent.bytes += bytes as u64;
-                self.refused_channels += 1;
-                IncomingChannel::Refused(refused)
+                Err(reason) => reason,
+            };
+            for _ in 0..messages {
+                let reason = refused.reason;
+                self.answering.send(&Frame::OpenRefused { channel, reason });
             }
-        };
-        self.channels.insert(channel.into(), entry);
+        }
+
+        // Treewarden's own protocols learn from a refusal that a node lacks a component.
+        if is_of_application(&refused.message) || refused.reason != OpenRefusal::UnknownTarget {
+            let counters = &self.answering.counters;
+            counters.add(LinkCount::MessagesMisdirected, messages as u64);
+        }
+
+        // Only a sender that ignores its credit can reach the largest number.
+        refused.spent.messages = refused.spent.messages.saturating_add(messages as u32);
+        refused.spent.bytes += bytes as u64;
+        self.refused_channels += 1;
+        let refused = IncomingChannel::Refused(refused);
+        self.channels.insert(channel.into(), refused);
     }
 
     pub(super) fn open(
@@ -247,6 +253,7 @@ impl InboundLink<'_> {
                     target: target.to_owned(),
                     message: message.to_owned(),
                     version,
+                    reason,
                     spent: NOTHING,
                 }))
             }

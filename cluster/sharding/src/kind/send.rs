@@ -474,7 +474,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     ) -> Result<TellError<M>, Envelope<K, M>> {
         match error {
             RemoteTellError::TooLarge { .. } | RemoteTellError::Unencodable { .. } => {
-                tracing::warn!(kind = self.name(), %range, %error, "failed to send a message to the owner of its entity");
+                self.note_unencodable(range, &error);
                 Ok(TellError::TooHeavy(returned(error).message))
             }
             RemoteTellError::ShutDown(_) => Ok(TellError::Gone(returned(error).message)),

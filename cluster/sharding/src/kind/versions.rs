@@ -111,6 +111,8 @@ pub(super) struct Relations {
     known: Mutex<HashMap<NodeName, Known>>,
     /// When a message that this node could not decode was last logged.
     warned_at: Mutex<Option<Instant>>,
+    /// When a message that was returned to its sender as unencodable was last logged.
+    return_warned_at: Mutex<Option<Instant>>,
     /// When a message that a handoff has lost was last logged.
     loss_warned_at: Mutex<Option<Instant>>,
 }
@@ -288,6 +290,16 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
                 kind = self.name(), %sender, message_type = M::NAME, version = M::VERSION, error,
                 "failed to decode a message for an entity; its sender probably runs another \
                  version of the program"
+            );
+        }
+    }
+
+    /// Logs why a message is returned to its sender, whose error cannot name the cause.
+    pub(super) fn note_unencodable(&self, range: Range, error: &dyn std::fmt::Display) {
+        if claim_warning(&mut self.relations.return_warned_at.locked()) {
+            tracing::warn!(
+                kind = self.name(), %range, %error,
+                "failed to send a message to the owner of its entity"
             );
         }
     }
