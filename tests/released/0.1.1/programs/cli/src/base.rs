@@ -1,3 +1,0 @@
-//! Stands in for `treewarden-base`, whose hidden HTTP client these tests use. The client has moved.
-
-pub use treewarden_chaos::client as page;

@@ -1,2 +1,0 @@
-//! What `treewarden_membership` offered, used with the types of then. Written by `tests/released/record`, and never by hand.
-use treewarden_membership::partition::StabilityWindow as _;

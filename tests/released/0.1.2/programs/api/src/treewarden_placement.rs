@@ -1,3 +1,0 @@
-//! What `treewarden_placement` offered, used with the types of then. Written by `tests/released/record`, and never by hand.
-fn f33(it: treewarden_placement::Refusal) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + serde::ser::Serialize + std::error::Error + std::fmt::Display { it }
-fn f38(it: treewarden_placement::StartError) -> impl std::marker::Send + std::marker::Sync + std::marker::Unpin + std::clone::Clone + std::fmt::Debug + std::cmp::PartialEq + std::cmp::Eq + std::error::Error + std::fmt::Display { it }

@@ -1,2 +1,0 @@
-//! What `treewarden_placement` offered, used with the types of then. Written by `tests/released/record`, and never by hand.
-use treewarden_placement::singleton::Singleton as _;

@@ -1,1 +1,0 @@
-//! What `treewarden_regions` offered, used with the types of then. Written by `tests/released/record`, and never by hand.

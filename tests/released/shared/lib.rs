@@ -1,1 +1,0 @@
-//! This crate only selects features; see its manifest.
