@@ -147,10 +147,9 @@
 //!
 //! # Features
 //!
-//! `database_url` needs the feature `postgres`, and clusters need `cluster`. In the crate
-//! `treewarden`, these are `app-postgres` and `app-cluster`, and `app` includes both.
-//! Cron schedules need `cron`, which is `app-cron` there, and also part of `app`.
-//! Identical replicas need `replicas`, which is `app-replicas` there, and not part of `app`.
+//! `database_url` needs the feature `postgres`, clusters need `cluster`, identical replicas need
+//! `replicas`, and cron schedules need `cron`. In the crate `treewarden`, these names start with
+//! `app-`, and the feature `app` includes all four.
 //! The feature `testkit` adds a test cluster and its simulation.
 
 #![forbid(unsafe_code)]

@@ -359,8 +359,7 @@
 //!
 //! | Module | Label | Feature of this crate |
 //! |---|---|---|
-//! | `app` | `cluster`, `cron`, `postgres` | `app-cluster`, `app-cron`, `app-postgres`; `app` enables all three |
-//! | `cluster` | `file` | `cluster-file` |
+//! | `app` | `cluster`, `cron`, `postgres`, `replicas` | The same name after `app-`; `app` enables all four |
 //! | `leases` | `consul`, `etcd`, `kubernetes`, `postgres`, `zookeeper` | The same name after `lease-` |
 //! | `operate` | `tls` | `operate-tls` |
 //! | `persistence` | `service-backup` | `app-local`, `sharding` or `s3` |

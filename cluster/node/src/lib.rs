@@ -76,8 +76,6 @@
 //!
 //! | Feature | Adds |
 //! |---|---|
-//! | `file` | Node configuration from a TOML file |
-//! | `secret` | Keys and certificates that derive from a shared secret in a variable; includes `file` |
 //! | `fuzzing` | Internal API for the fuzz targets, which can change in any version |
 #![cfg_attr(
     test,

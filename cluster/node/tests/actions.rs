@@ -54,7 +54,6 @@ async fn down_action_downs_a_member_and_is_then_not_offered() {
     drop(second);
 }
 
-#[cfg(feature = "file")]
 #[tokio::test]
 async fn reload_action_previews_and_applies_changes() {
     let folder = temp_dir();
@@ -93,7 +92,6 @@ async fn reload_action_previews_and_applies_changes() {
     assert_eq!(node.agent().metadata().roles, ["mail"]);
 }
 
-#[cfg(feature = "file")]
 #[tokio::test]
 async fn failed_reload_applies_its_changes_when_it_is_retried() {
     let folder = temp_dir();
@@ -119,7 +117,6 @@ async fn failed_reload_applies_its_changes_when_it_is_retried() {
     assert_eq!(agent.metadata().roles, [long]);
 }
 
-#[cfg(feature = "file")]
 #[tokio::test]
 async fn reload_ends_a_drain_only_if_the_file_has_begun_it() {
     let folder = temp_dir();
@@ -159,7 +156,6 @@ async fn reload_ends_a_drain_only_if_the_file_has_begun_it() {
     assert_eq!(agent.metadata().health_percent, 60);
 }
 
-#[cfg(feature = "file")]
 #[tokio::test]
 async fn uncordon_restores_the_configured_health() {
     let folder = temp_dir();
@@ -191,11 +187,10 @@ async fn uncordon_restores_the_configured_health() {
     }
 }
 
-#[cfg(feature = "file")]
 const FILE_HEAD: &str = "cluster = 'test'\nnode = 'a'\nplaintext_links_on_loopback = true\n";
 
 /// Returns a pipe with this content, and its path, like the process substitution of a shell.
-#[cfg(all(feature = "file", target_os = "linux"))]
+#[cfg(target_os = "linux")]
 fn pipe_with(content: &str) -> (std::io::PipeReader, String) {
     use std::{io::Write, os::fd::AsRawFd};
 
@@ -205,7 +200,7 @@ fn pipe_with(content: &str) -> (std::io::PipeReader, String) {
     (reader, path)
 }
 
-#[cfg(all(feature = "file", target_os = "linux"))]
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn reload_does_not_read_a_key_from_a_pipe_again() {
     let (_pipe, key_file) = pipe_with(&crate::key().to_hex());
@@ -218,7 +213,7 @@ async fn reload_does_not_read_a_key_from_a_pipe_again() {
     assert!(effect.contains("Nothing in it has changed"), "{effect}");
 }
 
-#[cfg(all(feature = "file", target_os = "linux"))]
+#[cfg(target_os = "linux")]
 #[tokio::test]
 async fn configuration_from_a_pipe_has_no_reload_action() {
     let (_pipe, file) = pipe_with(FILE_HEAD);
@@ -228,7 +223,6 @@ async fn configuration_from_a_pipe_has_no_reload_action() {
     assert!(actions.iter().all(|action| action.verb != "reload"));
 }
 
-#[cfg(feature = "file")]
 #[tokio::test]
 async fn node_finds_its_files_after_a_change_of_directory() {
     if !treewarden_test_support::in_own_process() {

@@ -8,19 +8,16 @@ mod calls;
 mod certificates;
 mod consensus_hint;
 mod containment;
-#[cfg(feature = "secret")]
 mod environment;
 mod exclusive;
 mod group_router;
 mod groups;
 mod log;
 mod node;
-#[cfg(feature = "file")]
 mod node_file;
 mod operations;
 mod partition_by_lease;
 mod released;
-#[cfg(feature = "file")]
 mod released_files;
 mod secrets;
 mod singleton;

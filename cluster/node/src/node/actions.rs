@@ -30,7 +30,6 @@ pub(super) fn offer(node: &Arc<Inner>) {
             return Some(members.collect());
         }
         let mut offered = vec![service(&weak, &node), retire(&weak)];
-        #[cfg(feature = "file")]
         offered.extend(node.file.as_ref().map(|file| reload(&weak, &node, file)));
         offered.extend(members);
         Some(offered)
@@ -87,7 +86,6 @@ fn retire(weak: &Weak<Inner>) -> Action {
 
 /// Creates the action that reloads the node's file. Its description previews the changes. That is
 /// cheap, because the file is small and is read only when the actions are listed.
-#[cfg(feature = "file")]
 fn reload(weak: &Weak<Inner>, node: &Inner, file: &super::file::Kept) -> Action {
     let path = file.path().display();
 

@@ -58,13 +58,10 @@ pub struct NodeConfig {
     pub(super) is_stopped_by_owner: bool,
     pub(super) consensus: Option<ConsensusSettings>,
     /// The file that this configuration was read from.
-    #[cfg(feature = "file")]
     pub(super) file: super::file::Origin,
     /// The sections of that file that the program has not replaced.
-    #[cfg(feature = "file")]
     pub(super) timing: super::file::Timing,
     /// The file by which the node tells `treewarden dev` that it has joined.
-    #[cfg(feature = "file")]
     pub(super) ready_file: Option<std::path::PathBuf>,
 }
 
@@ -109,11 +106,8 @@ impl NodeConfig {
             is_secondary: false,
             is_stopped_by_owner: false,
             consensus: None,
-            #[cfg(feature = "file")]
             file: super::file::Origin::default(),
-            #[cfg(feature = "file")]
             timing: super::file::Timing::default(),
-            #[cfg(feature = "file")]
             ready_file: None,
         }
     }
@@ -186,7 +180,6 @@ impl NodeConfig {
     /// file sets in `[membership]` and `[partition]` stay.
     pub fn preset(mut self, preset: Preset) -> Self {
         self.preset = preset;
-        #[cfg(feature = "file")]
         self.reread_timing();
         self
     }
@@ -194,7 +187,6 @@ impl NodeConfig {
     /// Sets the timing and limits of membership in detail, instead of those of the preset.
     pub fn membership(mut self, config: Config) -> Self {
         self.membership = Some(config);
-        #[cfg(feature = "file")]
         self.timing.membership.take();
         self
     }
@@ -205,7 +197,6 @@ impl NodeConfig {
     /// and an operator is [asked](crate::membership::Event::PartitionUndecided) to decide.
     pub fn policy(mut self, policy: impl PartitionPolicy + 'static) -> Self {
         self.policy = Some(Box::new(policy));
-        #[cfg(feature = "file")]
         self.timing.partition.take();
         self
     }
@@ -415,7 +406,6 @@ impl NodeConfig {
         Agent::check(self.into_agent(key, keyring, metadata), local).map_err(NodeError::Agent)
     }
 
-    #[cfg(feature = "file")]
     pub(super) fn without_file(mut self) -> (Option<super::file::Kept>, Self) {
         (self.file.0.take(), self)
     }

@@ -94,7 +94,6 @@ pub enum VotersError {
 
 impl VotersError {
     /// Describes the invalid list, without the expected form.
-    #[cfg(feature = "file")]
     pub(super) fn found(&self) -> String {
         match self {
             Self::Count { count } => format!("a list of {count}"),

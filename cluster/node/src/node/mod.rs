@@ -13,9 +13,7 @@ mod bridge;
 mod config;
 mod connectivity;
 mod consensus;
-#[cfg(feature = "file")]
 mod environment;
-#[cfg(feature = "file")]
 mod file;
 mod observe;
 mod operations;
@@ -70,7 +68,6 @@ pub use crate::{
 pub use admission::Admission;
 pub use config::{LinkSecurity, NodeConfig, NodeError, Protocol};
 pub use consensus::{ConsensusSettings, VotersError};
-#[cfg(feature = "file")]
 pub use file::{NodeFileError, Wrong};
 pub use operations::Drained;
 
@@ -151,10 +148,8 @@ struct Inner {
     /// `None` if the links are not encrypted.
     credentials: Option<Credentials>,
     /// The configuration file, if the node was started from one.
-    #[cfg(feature = "file")]
     file: Option<file::Kept>,
     /// Held while the file is reloaded.
-    #[cfg(feature = "file")]
     reload_turn: tokio::sync::Mutex<()>,
 }
 
@@ -209,9 +204,7 @@ impl Node {
     async fn bind_and_start(system: &System, config: NodeConfig) -> Result<Self, NodeError> {
         let (keyring, security) = config.checked()?;
         check_runtime().map_err(NodeError::Agent)?;
-        #[cfg(feature = "file")]
         let (file, config) = config.without_file();
-        #[cfg(feature = "file")]
         let ready_file = config.ready_file.clone();
         let link_config = config.links.clone();
         let key_file = config.key_file.0.clone();
@@ -323,9 +316,7 @@ impl Node {
             topics,
             consensus,
             credentials,
-            #[cfg(feature = "file")]
             file,
-            #[cfg(feature = "file")]
             reload_turn: tokio::sync::Mutex::default(),
         });
 
@@ -373,7 +364,6 @@ impl Node {
             return Ok(node);
         }
 
-        #[cfg(feature = "file")]
         if let Some(ready_file) = ready_file {
             node.report_to_dev(ready_file, !founds);
         }

@@ -128,7 +128,6 @@ impl Inner {
     }
 
     fn configured_health_percent(&self) -> u8 {
-        #[cfg(feature = "file")]
         if let Some(reloaded) = self
             .file
             .as_ref()

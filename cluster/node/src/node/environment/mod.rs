@@ -3,7 +3,6 @@
 //! A mistake in the variables must not silently start a cluster of one, which would run each
 //! singleton a second time.
 
-#[cfg(feature = "secret")]
 mod secret;
 mod variables;
 
@@ -58,7 +57,6 @@ impl Node {
     /// # Ok(())
     /// # }
     /// ```
-    #[cfg(feature = "file")]
     pub async fn from_env(system: &System) -> Result<Arc<Self>, Failure> {
         let config = NodeConfig::from_env(system.name()).await?;
         Ok(Arc::new(Self::start(system, config).await?))
@@ -94,7 +92,7 @@ impl NodeConfig {
     ///
     /// | Variable | The configuration is |
     /// |---|---|
-    /// | `TREEWARDEN__CLUSTER_SECRET` | derived from this secret and the variables below, with the feature `cluster-secret` |
+    /// | `TREEWARDEN__CLUSTER_SECRET` | derived from this secret and the variables below |
     /// | `TREEWARDEN__NODE_FILE` | the [file](Self::from_file) at this path, which `treewarden dev` writes |
     /// | `NODE_CONFIG`, without the other two | the [text](Self::from_toml) of such a file |
     /// | none | that of a cluster of one, with a free loopback port and a random key |
@@ -129,7 +127,6 @@ impl NodeConfig {
     /// # Ok(())
     /// # }
     /// ```
-    #[cfg(feature = "file")]
     pub async fn from_env(cluster: &str) -> Result<Self, Failure> {
         Self::from_variables(cluster, env::vars_os().collect::<Vec<_>>()).await
     }
@@ -140,7 +137,6 @@ impl NodeConfig {
     /// # Errors
     ///
     /// See [`from_env`](Self::from_env).
-    #[cfg(feature = "file")]
     pub async fn from_variables(
         cluster: &str,
         variables: impl IntoIterator<Item = (impl Into<OsString>, impl Into<OsString>)>,
@@ -174,12 +170,7 @@ async fn from_source(cluster: &str, variables: &mut Variables) -> Result<NodeCon
         ))),
         (Some(path), None) => NodeConfig::from_file(path).map_err(Failure::permanent),
 
-        #[cfg(feature = "secret")]
         (None, Some(secret)) => secret::config(cluster, &secret, variables).await,
-        #[cfg(not(feature = "secret"))]
-        (None, Some(_)) => Err(Failure::permanent(format!(
-            "{SECRET} is set, but this program was built without the feature `cluster-secret` of treewarden"
-        ))),
 
         (None, None) => match variables.text(NODE_TEXT)? {
             Some(text) => NodeConfig::from_toml(&text)

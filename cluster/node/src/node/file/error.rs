@@ -14,7 +14,6 @@ use crate::{
 
 /// An invalid node configuration file. Nothing was started.
 #[derive(Debug)]
-#[cfg(feature = "file")]
 pub struct NodeFileError {
     /// The file's path, or `None` for [`NodeConfig::from_toml`](crate::NodeConfig::from_toml).
     pub file: Option<PathBuf>,
@@ -27,7 +26,6 @@ pub struct NodeFileError {
 /// The cause of a [`NodeFileError`].
 #[derive(Debug)]
 #[non_exhaustive]
-#[cfg(feature = "file")]
 pub enum Wrong {
     /// The file, or one that the field names, cannot be read.
     Unreadable {

@@ -57,7 +57,6 @@ impl NodeConfig {
     /// # Errors
     ///
     /// Returns the first problem, with the file, the field and its allowed values.
-    #[cfg(feature = "file")]
     pub fn from_file(path: impl AsRef<Path>) -> Result<Self, NodeFileError> {
         let path = path.as_ref();
         let (mut config, table) = reload::load(path, Reading::First)?;
@@ -81,7 +80,6 @@ impl NodeConfig {
     /// # Errors
     ///
     /// As [`from_file`](Self::from_file).
-    #[cfg(feature = "file")]
     pub fn from_toml(text: &str) -> Result<Self, NodeFileError> {
         read(&parse(text)?, Path::new(""), Reading::First)
     }
