@@ -162,7 +162,7 @@ mod tree;
 pub use child::{BlockingContext, Kept, TaskContext};
 #[cfg(all(unix, feature = "process"))]
 pub use child::{GroupKilled, Output, Process, ProcessFailed};
-pub use error::{CallError, GaveUp, SiblingError, StartError, TreeFailed};
+pub use error::{GaveUp, SiblingError, StartError, SupervisorError, TreeFailed};
 pub use events::report::{ShutdownReport, Stall, TreeEvent};
 pub use machine::{
     AdminError, AutoShutdown, Backoff, Changed, ChildCounts, ChildInfo, ChildKey, ChildRole, Due,
@@ -178,7 +178,5 @@ pub use siblings::{Siblings, Using};
 #[cfg(feature = "server")]
 pub use spawn::Listener;
 pub use spawn::{Outcome, Spawned};
-#[allow(deprecated)]
-pub use spec::ChildPlace;
 pub use spec::{Child, ChildContext, ChildKind, Found, Supervisor};
 pub use tree::{ChildHandle, PhaseReport, PlanReport, ShutdownPlan, Tree};

@@ -181,16 +181,14 @@
 //!
 //! # Errors of calls
 //!
-//! An ask to a local actor fails with an [`AskError`](runtime::AskError), and an ask through a remote
-//! client with a `cluster::remote::RemoteAskError`. Five other types have `CallError` in their
-//! names, but are unrelated to each other:
-//!
 //! | Type | Is the error of |
 //! |---|---|
+//! | [`AskError`](runtime::AskError) | An ask to a local actor |
+//! | `cluster::remote::RemoteAskError` | An ask through a remote client |
 //! | [`app::CallError`](app/enum.CallError.html) | A call to a durable entity |
-//! | [`supervisor::CallError`] | A request to a supervisor, such as [`Tree::start_child`](supervisor::Tree::start_child) |
-//! | [`resilience::breaker::CallError`] | A call through a circuit breaker that you use by itself |
-//! | `cluster::agent::CallError` | A command to the membership agent, such as `Node::leave` |
+//! | [`supervisor::SupervisorError`] | A request to a supervisor, such as [`Tree::start_child`](supervisor::Tree::start_child) |
+//! | [`resilience::breaker::BreakerError`] | A call through a circuit breaker that you use by itself |
+//! | `cluster::agent::AgentCallError` | A command to the membership agent, such as `Node::leave` |
 //! | `cluster::groups::BlockingCallError` | A remote tell or ask that ends with `.blocking(timeout)` |
 //!
 //! # Reaching a sibling
@@ -454,7 +452,13 @@ pub mod __private {
 }
 
 /// The types that most programs need.
+///
+/// The feature `cluster` adds `Node`, `Keyed` and `Singleton`.
 pub mod prelude {
+    #[cfg(feature = "cluster")]
+    pub use treewarden_cluster::Node;
+    #[cfg(feature = "cluster")]
+    pub use treewarden_placement::{keyed::Keyed, singleton::Singleton};
     pub use treewarden_runtime::{
         Actor, ActorRef, AskError, Context, ExitReason, Failure, Init, Mailbox, Overflow, Reply,
         Router, Routing, SpawnOptions, System, TellError,

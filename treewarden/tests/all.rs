@@ -5,4 +5,5 @@
 #[path = "../../tests/app/full/mod.rs"]
 mod app;
 mod http;
+mod prelude;
 mod stored;

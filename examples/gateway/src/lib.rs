@@ -21,7 +21,7 @@ use tower::{Layer, ServiceExt};
 use treewarden::http::{Refusal, outgoing_headers};
 use treewarden::layers::{DependencyLayer, DependencyService, Rejection, protocol::Http};
 use treewarden::resilience::dependency::Dependency;
-use treewarden::resilience::{fallback::LastGood, keyed::Keyed, retry::Idempotency};
+use treewarden::resilience::{fallback::LastGood, keyed::PerKey, retry::Idempotency};
 use treewarden::{classify, prelude::*};
 
 /// The addresses of the upstreams, and the timeouts.
@@ -41,7 +41,7 @@ pub struct Config {
 struct Gateway {
     config: Config,
     prices: DependencyService<Client<HttpConnector, String>, Http>,
-    last_prices: Keyed<u32, LastGood<String>>,
+    last_prices: PerKey<u32, LastGood<String>>,
     stock: HealthClient<Channel>,
     stock_policies: Dependency,
     renderers: Router<Render>,

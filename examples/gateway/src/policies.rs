@@ -7,7 +7,7 @@ use treewarden::layers::AdmissionLayer;
 use treewarden::resilience::bulkhead::BulkheadConfig;
 use treewarden::resilience::dependency::{Dependency, DependencyConfig};
 use treewarden::resilience::fallback::{LastGood, LastGoodConfig};
-use treewarden::resilience::keyed::{Keyed, KeyedConfig};
+use treewarden::resilience::keyed::{PerKey, PerKeyConfig};
 use treewarden::resilience::rate::RateConfig;
 use treewarden::{http::RequestLayer, prelude::*, protection};
 
@@ -20,13 +20,13 @@ pub(crate) fn upstream(system: &System, name: &str, time: Duration) -> Result<De
 }
 
 /// Keeps the last price of each item for five minutes.
-pub(crate) fn last_prices() -> Result<Keyed<u32, LastGood<String>>, Failure> {
-    Ok(KeyedConfig::default().build(LastGoodConfig::new(Duration::from_secs(300)))?)
+pub(crate) fn last_prices() -> Result<PerKey<u32, LastGood<String>>, Failure> {
+    Ok(PerKeyConfig::default().build(LastGoodConfig::new(Duration::from_secs(300)))?)
 }
 
 /// Gives each request a deadline, and each tenant 100 requests an hour.
 pub(crate) fn protect(routes: Router, timeout: Duration) -> Result<Router, Failure> {
-    let rates = KeyedConfig::default().build(RateConfig::new(100, Duration::from_secs(3600)))?;
+    let rates = PerKeyConfig::default().build(RateConfig::new(100, Duration::from_secs(3600)))?;
     let tenant = |request: &Parts| request.headers.get("tenant").cloned();
     let routes = routes.layer(AdmissionLayer::new().per_key(rates, tenant));
     Ok(routes.layer(RequestLayer::new().timeout(timeout)))

@@ -11,9 +11,7 @@
 //! | `simulation` | Lets a simulator replace the environment of its own thread |
 //! | `config` | The reader of all TOML formats |
 //! | `join` | Waiting for many futures |
-//! | `serde` | Nothing; it is kept for manifests that name it |
 //! | `tls` | TLS for connections to external servers |
-//! | `postgres` | The same as `tls`; PostgreSQL connections are in `treewarden-postgres` |
 
 #![forbid(unsafe_code)]
 

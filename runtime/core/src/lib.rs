@@ -162,28 +162,3 @@ pub use patterns::work::{PushError, Work, WorkCounts, WorkQueue, WorkQueueBuilde
 pub use system::groups::{GroupChange, GroupEvent, Groups};
 pub use system::registry::{LookupError, NameTaken, Registry};
 pub use system::{Dispatcher, SpawnError, SpawnOptions, System, SystemBuilder};
-
-/// Internal API, re-exported under its old paths; see [`plumbing`].
-#[doc(hidden)]
-pub use plumbing::{
-    Root, RootAttachment, Task, TaskScheduler, TaskScheduler as Turnstile, routing,
-};
-
-/// The old name of [`Dispatcher`]. It is not a type alias, so that its variants can be imported.
-#[doc(hidden)]
-pub use Dispatcher as Placement;
-
-/// The old name of [`OverrunLocation`]. It is not a type alias, so that its variants can be
-/// imported.
-#[doc(hidden)]
-pub use OverrunLocation as Whereabouts;
-
-/// The old name of [`SystemEvent`].
-#[deprecated(since = "0.1.2", note = "renamed to `SystemEvent`")]
-#[doc(hidden)]
-pub type Occurrence = SystemEvent;
-
-/// The old name of [`TreeSnapshot`].
-#[doc(hidden)]
-#[deprecated(since = "0.1.2", note = "renamed to `TreeSnapshot`")]
-pub type NodeSnapshot = TreeSnapshot;

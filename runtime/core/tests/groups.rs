@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::Notify;
 use treewarden_runtime::{
     Actor, ActorRef, Context, DeadLetterReason, Failure, GroupChange, LookupError, Mailbox,
-    Published, SlowSubscriber, SpawnOptions, System,
+    SlowSubscriber, SpawnOptions, System,
 };
 
 type Log = Arc<Mutex<Vec<String>>>;
@@ -172,12 +172,9 @@ async fn topic_delivers_until_a_subscriber_unsubscribes_or_exits() {
     b.stop();
     b.closed().await;
     let published = news.publish("3".to_owned()).await;
-    let expected = Published {
-        delivered: 0,
-        missed: 0,
-        unsubscribed: 1,
-    };
-    assert_eq!(published, expected);
+    assert_eq!(published.delivered, 0);
+    assert_eq!(published.missed, 0);
+    assert_eq!(published.unsubscribed, 1);
     assert_eq!(news.subscribers(), 0);
 }
 

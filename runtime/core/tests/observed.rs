@@ -121,7 +121,7 @@ async fn each_handler_has_its_own_span_with_the_request_fields() {
     assert_eq!(answer, Ok(2));
     let of = |id: u32, path: &str, trace_parent: &str| {
         format!(
-            "span {id}, root true: actor=\"runtime::observed::Desk\" path=\"{path}\" label=\"ask\" incarnation=1{trace_parent} message=\"ask\""
+            "span {id}, root true: actor=\"runtime::observed::Desk\" path=\"{path}\" label=\"ask\" incarnation=1{trace_parent}"
         )
     };
     let trace_parent = " trace_parent=\"00-0af7-b7ad-01\"";

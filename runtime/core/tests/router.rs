@@ -194,18 +194,18 @@ async fn who(router: &Router<Msg>) -> Result<u64, RoutedAskError> {
     soon(router.ask(Msg::Who).into_future()).await
 }
 
-const ALL: [Routing; 4] = [
-    Routing::RoundRobin,
-    Routing::LeastLoaded,
-    Routing::PowerOfTwo(PeakEwma {
-        decay: Duration::from_secs(10),
-    }),
-    Routing::Rendezvous,
-];
+fn all_routings() -> [Routing; 4] {
+    [
+        Routing::RoundRobin,
+        Routing::LeastLoaded,
+        Routing::PowerOfTwo(PeakEwma::default()),
+        Routing::Rendezvous,
+    ]
+}
 
 #[tokio::test(start_paused = true)]
 async fn every_policy_reaches_every_worker_and_loses_nothing() {
-    for routing in ALL {
+    for routing in all_routings() {
         let pool = Pool::of(4, seeded(routing)).await;
         for _ in 0..200 {
             pool.router.tell(Msg::Count).await.unwrap();
@@ -219,7 +219,7 @@ async fn every_policy_reaches_every_worker_and_loses_nothing() {
 
 #[tokio::test(start_paused = true)]
 async fn crashed_worker_gets_no_messages_until_restarted() {
-    for routing in ALL {
+    for routing in all_routings() {
         let system = system();
         let router = seeded(routing);
         let workers = [hosted(&system, 0), hosted(&system, 1), hosted(&system, 2)];
@@ -265,7 +265,7 @@ async fn with_recycled_worker(routing: Routing) -> (Router<Msg>, [Hosted; 3], u6
 
 #[tokio::test(start_paused = true)]
 async fn recycled_worker_keeps_its_keys_and_gets_no_other_messages() {
-    for routing in ALL {
+    for routing in all_routings() {
         let (router, workers, key) = with_recycled_worker(routing).await;
         for _ in 0..20 {
             router.tell(Msg::Count).await.unwrap();
@@ -513,7 +513,9 @@ async fn least_loaded_counts_asks_in_flight_and_queued_messages() {
 #[tokio::test(start_paused = true)]
 async fn power_of_two_avoids_a_slow_worker_and_retries_it_later() {
     let decay = Duration::from_secs(2);
-    let mut pool = Pool::empty(seeded(Routing::PowerOfTwo(PeakEwma { decay })));
+    let mut latency = PeakEwma::default();
+    latency.decay = decay;
+    let mut pool = Pool::empty(seeded(Routing::PowerOfTwo(latency)));
     for takes in [200, 1, 1, 1] {
         pool.add(takes * MILLI, Mailbox::default());
     }
@@ -1291,7 +1293,7 @@ async fn routed_tell_displaces_only_if_no_worker_has_capacity() {
 #[tokio::test(start_paused = true)]
 async fn heavy_tell_goes_to_a_worker_that_can_hold_it() {
     let limited_to = |bytes_max| Mailbox::bounded(1).weigh(bytes_max, |_: &Msg| 500);
-    for routing in ALL {
+    for routing in all_routings() {
         // The policy selects fewer workers than these, so the scan passes over some too.
         let mut pool = Pool::empty(seeded(routing));
         for _ in 0..6 {

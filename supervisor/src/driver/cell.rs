@@ -13,8 +13,8 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{
-    Action, Dispatcher, ExitReason, Failure, HealthProblem, Root, RootAttachment, Setup, System,
-    TotalsByGroup,
+    Action, Dispatcher, ExitReason, Failure, HealthProblem, Setup, System, TotalsByGroup,
+    plumbing::{Root, RootAttachment},
 };
 
 use super::ChildSite;
@@ -22,7 +22,7 @@ use super::core::one_shots::Orders;
 use super::core::{ChildEntry, Core, End, Message};
 use super::inbox::Inbox;
 use super::turns::FairMutex;
-use crate::error::{CallError, StartError};
+use crate::error::{StartError, SupervisorError};
 use crate::events::occurrence;
 use crate::events::report::ShutdownReport;
 use crate::events::tree_log::TreeLog;
@@ -253,7 +253,7 @@ impl SupervisorCell {
 
     /// Builds a child that a call adds, with its configured overrides. This is a large part of a
     /// start, so the caller does it, without the lock.
-    pub(crate) fn build_added(&self, child: &mut Child) -> Result<ChildEntry, CallError> {
+    pub(crate) fn build_added(&self, child: &mut Child) -> Result<ChildEntry, SupervisorError> {
         if self.has_ended() {
             return Err(AdminError::ShuttingDown);
         }
@@ -490,21 +490,24 @@ impl SupervisorCell {
         self.inbox.send_if_open(message)
     }
 
-    pub(crate) async fn call(&self, request: Request<ChildEntry>) -> Result<Answer, CallError> {
+    pub(crate) async fn call(
+        &self,
+        request: Request<ChildEntry>,
+    ) -> Result<Answer, SupervisorError> {
         self.ask(|reply| Message::Call { request, reply }).await
     }
 
     pub(crate) async fn ask(
         &self,
-        message: impl FnOnce(oneshot::Sender<Result<Answer, CallError>>) -> Message,
-    ) -> Result<Answer, CallError> {
+        message: impl FnOnce(oneshot::Sender<Result<Answer, SupervisorError>>) -> Message,
+    ) -> Result<Answer, SupervisorError> {
         self.ask_for(message).await
     }
 
     pub(crate) async fn ask_for<T>(
         &self,
-        message: impl FnOnce(oneshot::Sender<Result<T, CallError>>) -> Message,
-    ) -> Result<T, CallError> {
+        message: impl FnOnce(oneshot::Sender<Result<T, SupervisorError>>) -> Message,
+    ) -> Result<T, SupervisorError> {
         let (reply, answer) = oneshot::channel();
         let message = message(reply);
         let left = match message {

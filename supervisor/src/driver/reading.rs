@@ -109,15 +109,13 @@ fn state_of(child: &Supervised) -> Cow<'static, str> {
 fn inspect(child: &Supervised, now: Duration) -> TreeSnapshot {
     let entry = child.handle();
     let failures = child.failures();
-    let mut node = TreeSnapshot {
-        restarts: child.restarts(),
-        last_exits: failures
-            .iter()
-            .map(|failed| failed.reason.clone())
-            .collect(),
-        since_last_exit: failures.last().map(|failed| now.saturating_sub(failed.at)),
-        ..TreeSnapshot::new(entry.path().clone(), entry.kind.kind(), state_of(child))
-    };
+    let mut node = TreeSnapshot::new(entry.path().clone(), entry.kind.kind(), state_of(child));
+    node.restarts = child.restarts();
+    node.last_exits = failures
+        .iter()
+        .map(|failed| failed.reason.clone())
+        .collect();
+    node.since_last_exit = failures.last().map(|failed| now.saturating_sub(failed.at));
     entry.kind.inspect(&mut node);
     node
 }
@@ -214,10 +212,9 @@ impl SupervisorCell {
 
 impl Inspect for SupervisorCell {
     fn inspect(&self) -> TreeSnapshot {
-        TreeSnapshot {
-            children: self.inspect_children(),
-            ..TreeSnapshot::new(self.path.clone(), self.kind(), self.state())
-        }
+        let mut node = TreeSnapshot::new(self.path.clone(), self.kind(), self.state());
+        node.children = self.inspect_children();
+        node
     }
 
     fn figures(&self) -> NodeReading {

@@ -12,9 +12,7 @@ pub use self::siblings::SiblingError;
 use crate::machine::{AdminError, Limit, SpecError};
 
 /// The error of a request to a supervisor, such as [`Tree::start_child`](crate::Tree::start_child).
-///
-/// It is not the error of a call to an actor. An ask fails with an `AskError`.
-pub type CallError = AdminError<ExitReason>;
+pub type SupervisorError = AdminError<ExitReason>;
 
 /// The error of a supervisor that did not start. None of its children is left running.
 #[derive(Clone, Debug)]
@@ -77,7 +75,7 @@ impl Error for StartError {}
 
 /// The failure in [`ExitReason::Escalated`]: a supervisor restarted its children too often.
 #[derive(Clone, Debug)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct GaveUp {
     /// The path of the child that failed last.
     pub child: Arc<str>,

@@ -19,7 +19,7 @@ const SLICE: usize = 1024;
 
 /// A lifecycle event of a child in a tree.
 #[derive(Clone, Debug)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct TreeEvent {
     /// The path of the child, for example `/app/pipeline/parser`.
     pub path: Arc<str>,
@@ -130,7 +130,7 @@ pub(crate) fn escalation(limit: &dyn fmt::Display, reason: &ExitReason) -> Strin
 
 /// A child that did not stop in time.
 #[derive(Clone, Debug)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Stall {
     /// Its path.
     pub path: Arc<str>,

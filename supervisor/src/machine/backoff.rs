@@ -16,7 +16,7 @@ use treewarden_base::random::share;
 
 /// How long to wait before each restart of a child.
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Backoff {
     /// The delay after the first failure.
     pub first: Duration,

@@ -12,7 +12,7 @@ use super::{ChildKey, ChildSpec, Flags, Machine, Reason, SpecError, Status, Stra
 
 /// The outcome of a change: which children were updated, which are new, and which were kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Changed {
     /// Children that have a new specification now.
     pub changed: Vec<Arc<str>>,

@@ -266,7 +266,7 @@ pub enum Answer {
 
 /// One entry in the result of `which_children`.
 #[derive(Clone, Debug, PartialEq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct ChildInfo {
     /// The id.
     pub id: Arc<str>,
@@ -280,7 +280,7 @@ pub struct ChildInfo {
 
 /// The result of `count_children`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct ChildCounts {
     /// Child specifications; 1 for a dynamic supervisor, as in OTP.
     pub specs: usize,

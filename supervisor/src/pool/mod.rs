@@ -32,7 +32,7 @@ use treewarden_runtime::{
 use self::autoscale::Scaler;
 use self::partition::PartitionSupervisor;
 use self::resize::{Members, Resizer};
-use crate::error::CallError;
+use crate::error::SupervisorError;
 use crate::machine::AdminError;
 use crate::spec::Child;
 use crate::spec::Supervisor;
@@ -243,7 +243,7 @@ impl<M: Send + 'static> Workers<M> {
     /// Fails if a new worker cannot be started, if the factory panics, or if the supervisor is
     /// exiting or restarting. [`count`](Self::count) then returns the number of workers that the
     /// router has and the supervisor runs.
-    pub async fn resize(&self, workers: usize) -> Result<(), CallError> {
+    pub async fn resize(&self, workers: usize) -> Result<(), SupervisorError> {
         resize::resize(&self.inner, workers).await
     }
 
@@ -258,14 +258,6 @@ impl<M: Send + 'static> Workers<M> {
     pub fn register(self) -> Self {
         shown::show(&self.inner);
         self
-    }
-
-    /// The old name of [`register`](Self::register).
-    #[deprecated(since = "0.1.2", note = "renamed to `register`")]
-    #[doc(hidden)]
-    #[must_use]
-    pub fn show(self) -> Self {
-        self.register()
     }
 
     /// Resizes the pool according to its load until the tree exits. Run it as a task or,

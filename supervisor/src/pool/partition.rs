@@ -18,7 +18,7 @@ use treewarden_runtime::plumbing::guest::DetachedAddress;
 use treewarden_runtime::{ActorRef, LookupError};
 
 use super::resize::{self, Members, Resizer};
-use crate::error::CallError;
+use crate::error::SupervisorError;
 use crate::spec::Child;
 use crate::spec::Supervisor;
 use crate::spec::tuning::Equal;
@@ -231,7 +231,7 @@ impl<M: Send + 'static> Partitions<M> {
     /// Fails if a new partition cannot be started, if the factory panics, or if the supervisor is
     /// exiting or restarting. [`count`](Self::count) then returns the number of partitions to which
     /// keys are routed.
-    pub async fn resize(&self, partitions: usize) -> Result<(), CallError> {
+    pub async fn resize(&self, partitions: usize) -> Result<(), SupervisorError> {
         resize::resize(&self.inner, partitions).await
     }
 }

@@ -16,7 +16,7 @@ use treewarden_runtime::{ActorRef, ExitReason, LookupError, Panic};
 use super::partition::{PartitionSupervisor, actors_by_number};
 use crate::driver::PoolHandle;
 use crate::driver::core::ChangedBy;
-use crate::error::CallError;
+use crate::error::SupervisorError;
 use crate::machine::{AdminError, Restart};
 use crate::tree::Tree;
 
@@ -79,7 +79,10 @@ pub(super) fn new_handle<T: Members>(
 
 /// Resizes in a task on the supervisor's runtime, so that neither a dropped future nor the end of
 /// the caller's runtime leaves it half done.
-pub(super) async fn resize(members: &Arc<impl Members>, size: usize) -> Result<(), CallError> {
+pub(super) async fn resize(
+    members: &Arc<impl Members>,
+    size: usize,
+) -> Result<(), SupervisorError> {
     let runtime = &members.resizer().tree.cell.runtime;
     let members = members.clone();
     let resizing = task::spawn_on(runtime, async move {
@@ -118,7 +121,7 @@ impl Resizer {
     }
 
     /// Makes a child a member of all handles.
-    fn admit<T: Members>(&self, number: usize) -> Result<(), CallError> {
+    fn admit<T: Members>(&self, number: usize) -> Result<(), SupervisorError> {
         let member = self.actor(number)?;
         for handle in self.handles::<T>() {
             handle.set(number, member.clone());
@@ -127,7 +130,11 @@ impl Resizer {
     }
 
     /// Starts the members among the first `size` that have no incarnation to come.
-    async fn start_missing<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
+    async fn start_missing<T: Members>(
+        &self,
+        members: &T,
+        size: usize,
+    ) -> Result<(), SupervisorError> {
         // These were temporary and have exited. The resize has added them again.
         for number in members.gone().into_iter().filter(|number| *number < size) {
             self.start(number).await?;
@@ -143,7 +150,7 @@ impl Resizer {
         Ok(())
     }
 
-    async fn resize<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
+    async fn resize<T: Members>(&self, members: &T, size: usize) -> Result<(), SupervisorError> {
         // A dynamic supervisor would restart the drained workers, and cannot start a child by ID.
         if self.tree.cell.is_dynamic() {
             return Err(AdminError::Dynamic);
@@ -166,14 +173,14 @@ impl Resizer {
         members: &T,
         size: usize,
         before: usize,
-    ) -> Result<(), CallError> {
+    ) -> Result<(), SupervisorError> {
         self.specify(size, before).await?;
         let replaced = self.start_missing(members, size).await;
         T::truncate(&self.handles(), size).await;
         self.remove(size, before).await.and(replaced)
     }
 
-    async fn grow<T: Members>(&self, members: &T, size: usize) -> Result<(), CallError> {
+    async fn grow<T: Members>(&self, members: &T, size: usize) -> Result<(), SupervisorError> {
         // This adds the new children without starting them.
         self.specify(size, size).await?;
         let replaced = self.start_missing(members, size).await;
@@ -188,7 +195,7 @@ impl Resizer {
         replaced
     }
 
-    async fn start(&self, number: usize) -> Result<(), CallError> {
+    async fn start(&self, number: usize) -> Result<(), SupervisorError> {
         match self.tree.restart_child(&*number.to_string()).await {
             // A restart of the supervisor or of the group may have started it already.
             Ok(_) | Err(AdminError::Running | AdminError::Restarting) => Ok(()),
@@ -211,14 +218,14 @@ impl Resizer {
     }
 
     /// Stops and deletes the surplus children. After an error, the supervisor's exit does that.
-    async fn remove(&self, size: usize, before: usize) -> Result<(), CallError> {
+    async fn remove(&self, size: usize, before: usize) -> Result<(), SupervisorError> {
         for number in (size..before).rev() {
             self.tree.remove_child(&number.to_string()).await?;
         }
         Ok(())
     }
 
-    fn actor<M: Send + 'static>(&self, number: usize) -> Result<ActorRef<M>, CallError> {
+    fn actor<M: Send + 'static>(&self, number: usize) -> Result<ActorRef<M>, SupervisorError> {
         self.tree
             .actor(&number.to_string())
             .map_err(|_| AdminError::NotFound)
@@ -227,7 +234,7 @@ impl Resizer {
     /// Changes the specification to `size` children, followed by the surplus ones up to `before`.
     /// Those are restarted only after a crash, and do not return with the supervisor. All other
     /// settings stay as they are.
-    async fn specify(&self, size: usize, before: usize) -> Result<(), CallError> {
+    async fn specify(&self, size: usize, before: usize) -> Result<(), SupervisorError> {
         let cell = &self.tree.cell;
         let resized = || {
             let mut supervisor = cell.core.locked().pool_specification(cell);

@@ -21,7 +21,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ExitReason, Failure, plumbing::HeldRoots};
 
 pub use self::signal::{Signal, terminated};
-use crate::error::{CallError, StartError};
+use crate::error::{StartError, SupervisorError};
 use crate::events::report::ShutdownReport;
 use crate::tree::Tree;
 
@@ -181,8 +181,8 @@ fn is_for_good(failure: &Failure) -> bool {
     match (failure.downcast_ref(), failure.downcast_ref()) {
         (Some(StartError::Invalid { .. } | StartError::Impossible { .. }), _) => true,
         (Some(StartError::Child { reason, .. }), _) => is_permanent(reason),
-        (_, Some(CallError::Invalid(_))) => true,
-        (_, Some(CallError::StartFailed(reason))) => is_permanent(reason),
+        (_, Some(SupervisorError::Invalid(_))) => true,
+        (_, Some(SupervisorError::StartFailed(reason))) => is_permanent(reason),
         _ => failure.is_permanent(),
     }
 }

@@ -272,12 +272,6 @@ impl Child {
         self
     }
 
-    /// Where an actor or task runs.
-    #[deprecated(since = "0.1.1", note = "renamed to `dispatcher`")]
-    pub fn placement(self, dispatcher: Dispatcher) -> Self {
-        self.dispatcher(dispatcher)
-    }
-
     /// Sets whether an actor that is asked to stop first handles its queued messages, while
     /// rejecting new ones. The deadline of [`shutdown`](Self::shutdown) still applies. The default
     /// is `false`.

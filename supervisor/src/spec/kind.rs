@@ -31,10 +31,6 @@ pub struct ChildContext {
     pub(crate) log: TreeLog,
 }
 
-/// The location of a child in its tree, and the observer that it reports to.
-#[deprecated(since = "0.1.1", note = "renamed to `ChildContext`")]
-pub type ChildPlace = ChildContext;
-
 /// Options that apply only to some kinds of children.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChildOptions {

@@ -9,7 +9,5 @@ pub(crate) mod tuning;
 pub use self::child::Child;
 pub(crate) use self::child::{contained, warn_of_ignored};
 pub(crate) use self::kind::ChildOptions;
-#[allow(deprecated)]
-pub use self::kind::ChildPlace;
 pub use self::kind::{ChildContext, ChildKind, Found};
 pub use self::supervisor::Supervisor;

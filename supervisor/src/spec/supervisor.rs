@@ -176,12 +176,6 @@ impl Supervisor {
         self
     }
 
-    /// Sets the maximum number of children for [`Tree::start_child`](crate::Tree::start_child).
-    #[deprecated(since = "0.1.1", note = "renamed to `children_max`")]
-    pub fn max_children(self, most: usize) -> Self {
-        self.children_max(most)
-    }
-
     /// Reports a child as hung if it has not exited this long after it was killed. Such a child
     /// blocks its thread, and cannot be interrupted. By default, nothing is reported.
     pub fn report_hung_after(mut self, after: Duration) -> Self {

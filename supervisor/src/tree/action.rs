@@ -12,7 +12,7 @@ use treewarden_runtime::{Action, Failure, NodeReading};
 use super::Tree;
 use crate::driver::SupervisorCell;
 use crate::driver::core::ChildEntry;
-use crate::error::CallError;
+use crate::error::SupervisorError;
 use crate::machine::{ChildKey, ChildRole, Request, Restart, Status};
 
 /// The refusal of an action that would cancel a restart, although its offer did not mention that.
@@ -198,7 +198,7 @@ impl Tree {
             Ok::<(), Failure>(())
         });
         // The task does not panic, and is aborted only when its runtime shuts down.
-        acting.await.map_err(|_| CallError::ShuttingDown)??;
+        acting.await.map_err(|_| SupervisorError::ShuttingDown)??;
         Ok(match verb {
             Verb::Start => "was started by hand".into(),
             Verb::Restart => "was restarted by hand".into(),
@@ -212,7 +212,7 @@ impl Tree {
             .await?;
         match self.restart_child(key).await {
             // A sibling may have failed during the stop, and restarted the group.
-            Ok(_) | Err(CallError::Running) => Ok(()),
+            Ok(_) | Err(SupervisorError::Running) => Ok(()),
             Err(error) => Err(error.into()),
         }
     }
@@ -222,7 +222,7 @@ impl Tree {
     async fn terminate_alone(&self, request: Request<ChildEntry>) -> Result<(), Failure> {
         match self.cell.call(request).await {
             Ok(_) => Ok(()),
-            Err(CallError::Restarting) => Err(Failure::msg(IS_RESTARTING)),
+            Err(SupervisorError::Restarting) => Err(Failure::msg(IS_RESTARTING)),
             Err(error) => Err(error.into()),
         }
     }

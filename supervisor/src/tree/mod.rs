@@ -19,7 +19,7 @@ pub use self::plan::{PhaseReport, PlanReport, ShutdownPlan};
 pub(crate) use self::start::build;
 use crate::driver::SupervisorCell;
 use crate::driver::core::{ChangedBy, ChildAddress, Message, PendingChange};
-use crate::error::{CallError, TreeFailed};
+use crate::error::{SupervisorError, TreeFailed};
 use crate::events::report::{ShutdownReport, TreeEvent};
 use crate::machine::{
     AdminError, Answer, Changed, ChildCounts, ChildInfo, ChildKey, Request, Target,
@@ -140,11 +140,14 @@ impl Tree {
     /// # Ok(())
     /// # }
     /// ```
-    pub async fn start_child(&self, child: impl Into<Child>) -> Result<ChildHandle, CallError> {
+    pub async fn start_child(
+        &self,
+        child: impl Into<Child>,
+    ) -> Result<ChildHandle, SupervisorError> {
         self.add(child.into()).await
     }
 
-    async fn add(&self, mut child: Child) -> Result<ChildHandle, CallError> {
+    async fn add(&self, mut child: Child) -> Result<ChildHandle, SupervisorError> {
         let handle = self.cell.build_added(&mut child)?;
         let path = handle.path().clone();
         let address = handle.address().filter(|_| !child.options.is_custom);
@@ -176,7 +179,7 @@ impl Tree {
     ///
     /// [`NotFound`](AdminError::NotFound), or [`Dynamic`](AdminError::Dynamic) if a dynamic child
     /// is named by ID.
-    pub async fn terminate_child(&self, child: impl Into<Target>) -> Result<(), CallError> {
+    pub async fn terminate_child(&self, child: impl Into<Target>) -> Result<(), SupervisorError> {
         self.cell
             .call(Request::TerminateChild(child.into()))
             .await
@@ -191,7 +194,10 @@ impl Tree {
     /// [`NotFound`](AdminError::NotFound) or [`Dynamic`](AdminError::Dynamic). After
     /// [`StartFailed`](AdminError::StartFailed) or [`Declined`](AdminError::Declined), the child
     /// remains stopped. If it was waiting for the restart of its group, it keeps waiting.
-    pub async fn restart_child(&self, child: impl Into<Target>) -> Result<ChildHandle, CallError> {
+    pub async fn restart_child(
+        &self,
+        child: impl Into<Target>,
+    ) -> Result<ChildHandle, SupervisorError> {
         let answer = self.cell.call(Request::RestartChild(child.into())).await?;
         self.handle_of(answer)
     }
@@ -203,7 +209,7 @@ impl Tree {
     ///
     /// [`Running`](AdminError::Running), [`Restarting`](AdminError::Restarting),
     /// [`NotFound`](AdminError::NotFound) or [`Dynamic`](AdminError::Dynamic).
-    pub async fn delete_child(&self, child: impl Into<Target>) -> Result<(), CallError> {
+    pub async fn delete_child(&self, child: impl Into<Target>) -> Result<(), SupervisorError> {
         self.cell
             .call(Request::DeleteChild(child.into()))
             .await
@@ -212,7 +218,7 @@ impl Tree {
 
     /// Stops a child if it is running, and deletes it. A temporary child is removed by the stop
     /// itself.
-    pub(crate) async fn remove_child(&self, id: &str) -> Result<(), CallError> {
+    pub(crate) async fn remove_child(&self, id: &str) -> Result<(), SupervisorError> {
         match self.terminate_child(id).await {
             Ok(()) => {}
             Err(AdminError::NotFound) => return Ok(()),
@@ -259,7 +265,7 @@ impl Tree {
     /// a [spawned](Self::spawn) future has a listed ID. [`ShuttingDown`](AdminError::ShuttingDown)
     /// once the supervisor has begun to stop, even while it only drains. Nothing is changed in any
     /// of these cases.
-    pub async fn change(&self, supervisor: Supervisor) -> Result<Changed, CallError> {
+    pub async fn change(&self, supervisor: Supervisor) -> Result<Changed, SupervisorError> {
         // A new size must not bring back the workers that a resize is draining.
         let keeps_size = self.cell.core.locked().size_to_keep(&supervisor).is_some();
         let _turn = if supervisor.equal.is_some() && !keeps_size {
@@ -285,7 +291,7 @@ impl Tree {
         &self,
         by: ChangedBy,
         build: impl FnOnce() -> Supervisor,
-    ) -> Result<Changed, CallError> {
+    ) -> Result<Changed, SupervisorError> {
         let turn = self.cell.change_turn.clone().lock_owned().await;
         let supervisor = build();
         let change = |reply| PendingChange {
@@ -304,7 +310,7 @@ impl Tree {
     /// # Errors
     ///
     /// [`ShuttingDown`](AdminError::ShuttingDown).
-    pub async fn which_children(&self) -> Result<Vec<ChildInfo>, CallError> {
+    pub async fn which_children(&self) -> Result<Vec<ChildInfo>, SupervisorError> {
         match self.cell.call(Request::WhichChildren).await? {
             Answer::Children(children) => Ok(children),
             _ => Ok(Vec::new()),
@@ -316,14 +322,14 @@ impl Tree {
     /// # Errors
     ///
     /// [`ShuttingDown`](AdminError::ShuttingDown).
-    pub async fn count_children(&self) -> Result<ChildCounts, CallError> {
+    pub async fn count_children(&self) -> Result<ChildCounts, SupervisorError> {
         match self.cell.call(Request::CountChildren).await? {
             Answer::Counts(counts) => Ok(counts),
             _ => Ok(ChildCounts::default()),
         }
     }
 
-    fn handle_of(&self, answer: Answer) -> Result<ChildHandle, CallError> {
+    fn handle_of(&self, answer: Answer) -> Result<ChildHandle, SupervisorError> {
         match answer {
             Answer::Started(key) => {
                 // The child may already have been removed. Its handle then finds nothing.

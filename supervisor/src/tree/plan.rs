@@ -21,7 +21,7 @@ use treewarden_runtime::plumbing::{Contained, contain};
 
 use super::Tree;
 use crate::driver::SupervisorCell;
-use crate::error::CallError;
+use crate::error::SupervisorError;
 use crate::events::report::ShutdownReport;
 use crate::machine::{ChildKey, Hold};
 use crate::spawn::Serving;
@@ -301,12 +301,12 @@ async fn stop_child(tree: &Tree, path: &str, hold: &Hold, known: Option<&Known>)
         (None, None) => tree.terminate_child(path).await,
         (None, Some((parent, id))) => match tree.supervisor(parent) {
             Ok(parent) => parent.terminate_child(id).await,
-            Err(_) => Err(CallError::NotFound),
+            Err(_) => Err(SupervisorError::NotFound),
         },
     };
     match stopped {
         // A supervisor that is shutting down has no such child any more.
-        Ok(()) | Err(CallError::ShuttingDown) => Outcome::Done,
+        Ok(()) | Err(SupervisorError::ShuttingDown) => Outcome::Done,
         Err(error) => {
             tracing::warn!(target: LOG_TARGET, path, %error, "a child that the shutdown plan names was not stopped");
             Outcome::NotFound
@@ -315,11 +315,14 @@ async fn stop_child(tree: &Tree, path: &str, hold: &Hold, known: Option<&Known>)
 }
 
 /// Stops a held child, and waits for its exit and its connections.
-async fn terminate_and_wait(cell: Arc<SupervisorCell>, key: ChildKey) -> Result<(), CallError> {
+async fn terminate_and_wait(
+    cell: Arc<SupervisorCell>,
+    key: ChildKey,
+) -> Result<(), SupervisorError> {
     let child = Known::of(cell.clone(), key);
     let supervisor_ended = cell.ended();
     let stopped = Tree { cell }.terminate_child(key).await;
-    if !matches!(stopped, Err(CallError::ShuttingDown)) {
+    if !matches!(stopped, Err(SupervisorError::ShuttingDown)) {
         return stopped;
     }
 

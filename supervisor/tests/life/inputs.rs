@@ -27,7 +27,6 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ),
     ("cancellation_token", "`spawned_with_token` calls it"),
     ("memory", "the machine treats it like `messages`"),
-    ("placement max_children show", "deprecated aliases"),
     ("id path root_path key", "they only return a field"),
     ("with_spec", "only for the tests of the machine"),
 ];

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::random::Random;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::machine::Strategy;
-use treewarden_supervisor::{AdminError, CallError, Child, Restart, Shutdown, Target, Tree};
+use treewarden_supervisor::{AdminError, Child, Restart, Shutdown, SupervisorError, Target, Tree};
 
 use super::children::{BadStart, Exit, Job, Recipe};
 use super::plan::{Kind, Node, ORDERED, Plan, id_of, parent_of};
@@ -267,7 +267,7 @@ async fn keep_busy(tree: &Tree, path: &str) {
     {}
 }
 
-fn accepts_change(error: Option<CallError>) -> Result<(), Fault> {
+fn accepts_change(error: Option<SupervisorError>) -> Result<(), Fault> {
     match error {
         None | Some(AdminError::ShuttingDown) => Ok(()),
         Some(error) => Err(Fault::new("a valid change is accepted", error)),

@@ -116,7 +116,9 @@ const OF_POOL: &[Setting<Pool>] = &[
         pool.with(|pool| pool.report_hung_after(time))
     }),
     ("decay", |pool, decay| {
-        pool.routing(Routing::PowerOfTwo(PeakEwma { decay }))
+        let mut latency = PeakEwma::default();
+        latency.decay = decay;
+        pool.routing(Routing::PowerOfTwo(latency))
     }),
     ("ejection", |pool, time| {
         let ejection = Ejection::after(1).lasting(time, time);

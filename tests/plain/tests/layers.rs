@@ -21,10 +21,10 @@ use treewarden::http::RequestLayer;
 use treewarden::layers::{AdmissionLayer, DependencyLayer, Rejection};
 use treewarden::prelude::*;
 use treewarden::resilience::Dice;
-use treewarden::resilience::breaker::{BreakerConfig, CallError, State};
+use treewarden::resilience::breaker::{BreakerConfig, BreakerError, State};
 use treewarden::resilience::bulkhead::BulkheadConfig;
 use treewarden::resilience::dependency::{Dependency, DependencyConfig, Reason};
-use treewarden::resilience::keyed::KeyedConfig;
+use treewarden::resilience::keyed::PerKeyConfig;
 use treewarden::resilience::limiter::{Algorithm, LimiterConfig};
 use treewarden::resilience::rate::RateConfig;
 use treewarden::resilience::retry::{Attempt, Class, GiveUp, Idempotency, RetryConfig, RetryError};
@@ -293,7 +293,7 @@ async fn shedding_http_upstream_keeps_nine_tenths_of_its_goodput() {
 
 #[tokio::test(start_paused = true)]
 async fn tenant_above_its_rate_gets_429_with_the_true_delay() {
-    let rates = KeyedConfig::default().build(RateConfig::new(1, 10 * SECOND));
+    let rates = PerKeyConfig::default().build(RateConfig::new(1, 10 * SECOND));
     let tenant = |request: &http::request::Parts| request.headers.get("tenant").cloned();
     let admission = AdmissionLayer::new().per_key(rates.unwrap(), tenant);
     let server = admission.layer(Handler(|_| async { response(200) }));
@@ -316,7 +316,7 @@ async fn tenant_above_its_rate_gets_429_with_the_true_delay() {
 
 #[tokio::test(start_paused = true)]
 async fn bulkheads_reject_their_excess_and_get_their_permits_back() {
-    let per_tenant = KeyedConfig::default().build(BulkheadConfig::new(1).waiting_max(0));
+    let per_tenant = PerKeyConfig::default().build(BulkheadConfig::new(1).waiting_max(0));
     let tenant = |request: &http::request::Parts| request.headers.get("tenant").cloned();
     let shared = BulkheadConfig::new(2).waiting_max(1).build().unwrap();
     let admission = AdmissionLayer::new()
@@ -540,7 +540,7 @@ async fn possible_effect_of_a_call_is_found_with_any_error_type() {
         (1, GiveUp::NotIdempotent, Class::MaybeHandled, "502"),
         (1, GiveUp::Deadline, Class::NotHandled, "503 after 1"),
     ] {
-        let wrapped = CallError::Failed(AskError::Refused);
+        let wrapped = BreakerError::Failed(AskError::Refused);
         let mut no_answer = no_effect.with_error(Some(wrapped.clone()));
         no_answer.maybe_handled = class == Class::MaybeHandled;
         let gave_up = RetryError {
@@ -557,7 +557,7 @@ async fn possible_effect_of_a_call_is_found_with_any_error_type() {
         let errors: [Box<dyn Error + Send + Sync>; 5] = [
             gave_up.clone().into(),
             no_answer.clone().into(),
-            CallError::Failed(no_answer.clone()).into(),
+            BreakerError::Failed(no_answer.clone()).into(),
             Arc::new(gave_up).into(),
             io::Error::other(no_answer).into(),
         ];

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use tower_layer::Layer;
 use tower_service::Service;
 use treewarden_resilience::bulkhead::{self, Bulkhead};
-use treewarden_resilience::keyed::{Keyed, Policy};
+use treewarden_resilience::keyed::{PerKey, Policy};
 use treewarden_resilience::limiter::{InFlight, Limiter};
 use treewarden_resilience::rate::Rate;
 use treewarden_runtime::http::Refusal;
@@ -35,9 +35,9 @@ use super::{BoxFuture, Rejection};
 /// ```
 /// use std::time::Duration;
 /// use treewarden::layers::AdmissionLayer;
-/// use treewarden::resilience::{keyed::KeyedConfig, limiter::LimiterConfig, rate::RateConfig};
+/// use treewarden::resilience::{keyed::PerKeyConfig, limiter::LimiterConfig, rate::RateConfig};
 ///
-/// let rates = KeyedConfig::default().build(RateConfig::new(50, Duration::from_secs(1)))?;
+/// let rates = PerKeyConfig::default().build(RateConfig::new(50, Duration::from_secs(1)))?;
 /// let admission = AdmissionLayer::new()
 ///     .per_key(rates, |request| request.headers.get("tenant").cloned())
 ///     .shared(LimiterConfig::default().build()?);
@@ -100,7 +100,7 @@ impl AdmissionLayer {
     #[must_use]
     pub fn per_key<K, P>(
         self,
-        policies: Keyed<K, P>,
+        policies: PerKey<K, P>,
         key_of: impl Fn(&Parts) -> K + Send + Sync + 'static,
     ) -> Self
     where

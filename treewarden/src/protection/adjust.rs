@@ -37,12 +37,6 @@ pub fn register_adjustable(system: &System, name: impl Into<Arc<str>>, policy: &
     system.actions().add(policy.offer(name));
 }
 
-/// The former name of [`register_adjustable`].
-#[deprecated(since = "0.1.2", note = "renamed to `register_adjustable`")]
-pub fn show_adjustable(system: &System, name: impl Into<Arc<str>>, policy: &impl Adjust) {
-    register_adjustable(system, name, policy);
-}
-
 /// One adjustable setting of a policy. `P` is a weak handle to the policy.
 struct Limit<P> {
     path: String,

@@ -48,8 +48,6 @@ use treewarden_runtime::protection::{MetricValue, Passage, ProtectionSnapshot};
 use treewarden_runtime::{Setup, System, keys};
 use treewarden_supervisor::Need;
 
-#[allow(deprecated)]
-pub use adjust::show_adjustable;
 pub use adjust::{Adjust, Offer, register_adjustable};
 
 /// Adds a policy to the snapshots and metrics of `system` until the policy is dropped.
@@ -68,18 +66,6 @@ pub fn register(system: &System, name: impl Into<Arc<str>>, policy: &impl Watch)
 fn add(system: &System, watched: Watched) {
     let look = move || Some(snapshot(watched.name().clone(), watched.status_now()?));
     system.protections().add(look);
-}
-
-/// The former name of [`register`].
-#[deprecated(since = "0.1.2", note = "renamed to `register`")]
-pub fn show(system: &System, name: impl Into<Arc<str>>, policy: &impl Watch) {
-    register(system, name, policy);
-}
-
-/// The former name of [`register_call`].
-#[deprecated(since = "0.1.2", note = "renamed to `register_call`")]
-pub fn show_call(system: &System, from: impl Into<Arc<str>>, to: impl Into<String>, retry: &Retry) {
-    register_call(system, from, to, retry);
 }
 
 /// Declares that one part of the system calls another with this retry policy.

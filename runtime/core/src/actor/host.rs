@@ -77,13 +77,6 @@ impl HostSpec {
         self.dispatcher = dispatcher;
         self
     }
-
-    /// The old name of [`dispatcher`](Self::dispatcher).
-    #[deprecated(since = "0.1.2", note = "renamed to `dispatcher`")]
-    #[doc(hidden)]
-    pub fn placement(self, dispatcher: Dispatcher) -> Self {
-        self.dispatcher(dispatcher)
-    }
 }
 
 /// A lifecycle event of an incarnation.

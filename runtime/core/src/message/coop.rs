@@ -67,7 +67,8 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::{System, Task, TaskScheduler};
+    use crate::System;
+    use crate::plumbing::{Task, TaskScheduler};
 
     #[tokio::test]
     async fn current_thread_runtime_yields_after_each_budget() {

@@ -38,6 +38,7 @@ impl DeadLetterReason {
 
 /// One message that was not handled. The message itself has been dropped.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct DeadLetter {
     /// The address for which it was meant.
     pub path: Arc<str>,

@@ -9,6 +9,7 @@ use super::envelope::MessageContext;
 /// The handler has consumed the message, so only this metadata remains. The message is never
 /// delivered again.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Suspect {
     /// The position of the message among all messages that this address has started to handle,
     /// counted from 1.

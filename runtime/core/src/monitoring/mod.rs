@@ -6,8 +6,6 @@ pub(crate) mod event;
 pub(crate) mod health;
 pub(crate) mod metric;
 pub mod protection;
-#[cfg(feature = "metrics")]
-pub(crate) mod recorders;
 pub(crate) mod setup;
 pub(crate) mod snapshot;
 

@@ -53,13 +53,6 @@ impl SystemBuilder {
         self
     }
 
-    /// The old name of [`hung_max`](Self::hung_max).
-    #[deprecated(since = "0.1.2", note = "renamed to `hung_max`")]
-    #[doc(hidden)]
-    pub fn max_hung(self, handlers: usize) -> Self {
-        self.hung_max(handlers)
-    }
-
     /// A tokio runtime that actors and subtrees can be put on by name, so that one part of a
     /// service cannot starve another. The application keeps the runtime alive.
     pub fn dispatcher(mut self, name: impl Into<Arc<str>>, runtime: Handle) -> Self {
@@ -101,13 +94,6 @@ impl SystemBuilder {
         coop::reset_budget();
         self.task_scheduler = Some(scheduler);
         self
-    }
-
-    /// The old name of [`task_scheduler`](Self::task_scheduler).
-    #[deprecated(since = "0.1.2", note = "renamed to `task_scheduler`")]
-    #[doc(hidden)]
-    pub fn turnstile(self, scheduler: Arc<dyn TaskScheduler>) -> Self {
-        self.task_scheduler(scheduler)
     }
 
     /// Creates the system. Nothing is spawned or installed.

@@ -70,6 +70,7 @@ struct Member {
 
 /// An actor joined or left a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct GroupEvent {
     /// The group.
     pub group: Arc<str>,

@@ -158,13 +158,6 @@ impl System {
         self.inner.task_scheduler.is_some()
     }
 
-    /// The old name of [`has_task_scheduler`](Self::has_task_scheduler).
-    #[deprecated(since = "0.1.2", note = "renamed to `has_task_scheduler`")]
-    #[doc(hidden)]
-    pub fn has_turnstile(&self) -> bool {
-        self.has_task_scheduler()
-    }
-
     /// The names of this system.
     pub fn registry(&self) -> &Registry {
         &self.inner.registry

@@ -37,13 +37,6 @@ impl System {
         }
     }
 
-    /// The old name of [`emit_event`](Self::emit_event).
-    #[deprecated(since = "0.1.2", note = "renamed to `emit_event`")]
-    #[doc(hidden)]
-    pub fn tell_event(&self, describe: impl FnOnce() -> SystemEvent) {
-        self.emit_event(describe);
-    }
-
     /// Returns the configuration of all trees and nodes, and whatever was [added](Self::setups).
     /// Children with the same configuration are listed once. With many children this can take a few
     /// milliseconds, but it does not block them.

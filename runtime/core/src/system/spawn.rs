@@ -75,13 +75,6 @@ impl SpawnOptions {
         self.dispatcher = dispatcher;
         self
     }
-
-    /// The old name of [`dispatcher`](Self::dispatcher).
-    #[deprecated(since = "0.1.2", note = "renamed to `dispatcher`")]
-    #[doc(hidden)]
-    pub fn placement(self, dispatcher: Dispatcher) -> Self {
-        self.dispatcher(dispatcher)
-    }
 }
 
 /// Why an actor was not spawned. It has been dropped; nothing was changed.

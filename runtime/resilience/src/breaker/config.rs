@@ -137,14 +137,6 @@ impl BreakerConfig {
         self
     }
 
-    /// The old name of [`probe_timeout`](Self::probe_timeout).
-    #[deprecated(since = "0.1.2", note = "renamed to `probe_timeout`")]
-    #[doc(hidden)]
-    #[must_use]
-    pub fn probe_patience(self, probe_timeout: Duration) -> Self {
-        self.probe_timeout(probe_timeout)
-    }
-
     /// Sets a listener for state changes. It runs on the thread that caused the change, without a
     /// lock, and must not block.
     #[must_use]

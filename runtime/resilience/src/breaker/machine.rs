@@ -155,7 +155,10 @@ impl Breaker {
     /// Like [`try_acquire`](Breaker::try_acquire), but calls `now` only if the time is needed. A
     /// closed breaker needs it only to detect slow calls.
     #[inline]
-    pub fn try_acquire_with(&self, now: impl Fn() -> Instant) -> Result<Permit<'_>, Rejected> {
+    pub(super) fn try_acquire_with(
+        &self,
+        now: impl Fn() -> Instant,
+    ) -> Result<Permit<'_>, Rejected> {
         let word = self.load();
         match word.state() {
             State::Closed => Ok(self.permit(word, Role::Counted, &now)),

@@ -72,6 +72,6 @@ pub use config::BreakerConfig;
 pub use machine::{Breaker, Rejected};
 pub use permit::{Outcome, Permit};
 #[cfg(feature = "tokio")]
-pub use shell::CallError;
+pub use shell::BreakerError;
 pub use transition::{Cause, State, Transition};
 pub use window::Counts;

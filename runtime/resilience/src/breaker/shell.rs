@@ -15,7 +15,7 @@ impl Breaker {
     pub async fn call<T, E>(
         &self,
         call: impl Future<Output = Result<T, E>>,
-    ) -> Result<T, CallError<E>> {
+    ) -> Result<T, BreakerError<E>> {
         self.call_with(Result::is_err, call).await
     }
 
@@ -26,12 +26,12 @@ impl Breaker {
         &self,
         is_failure: impl FnOnce(&Result<T, E>) -> bool,
         call: impl Future<Output = Result<T, E>>,
-    ) -> Result<T, CallError<E>> {
+    ) -> Result<T, BreakerError<E>> {
         let now = || Instant::now().into_std();
-        let permit = self.try_acquire_with(now).map_err(CallError::Rejected)?;
+        let permit = self.try_acquire_with(now).map_err(BreakerError::Rejected)?;
         let outcome = call.await;
         permit.finish(is_failure(&outcome), now);
-        outcome.map_err(CallError::Failed)
+        outcome.map_err(BreakerError::Failed)
     }
 
     /// Like [`call`](Breaker::call), but `classify` decides whether the result is a success, a
@@ -40,12 +40,12 @@ impl Breaker {
         &self,
         classify: impl FnOnce(&Result<T, E>) -> Outcome,
         call: impl Future<Output = Result<T, E>>,
-    ) -> Result<T, CallError<E>> {
+    ) -> Result<T, BreakerError<E>> {
         let now = || Instant::now().into_std();
-        let permit = self.try_acquire_with(now).map_err(CallError::Rejected)?;
+        let permit = self.try_acquire_with(now).map_err(BreakerError::Rejected)?;
         let result = call.await;
         permit.report(classify(&result), now());
-        result.map_err(CallError::Failed)
+        result.map_err(BreakerError::Failed)
     }
 }
 
@@ -54,27 +54,27 @@ impl Breaker {
 /// To protect a call to another service, prefer a `Dependency`, which includes a breaker and fails
 /// with a `NoAnswer`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum CallError<E> {
+pub enum BreakerError<E> {
     /// The call was not made.
     Rejected(Rejected),
     /// The call was made, and failed.
     Failed(E),
 }
 
-impl<E: fmt::Display> fmt::Display for CallError<E> {
+impl<E: fmt::Display> fmt::Display for BreakerError<E> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            CallError::Rejected(rejected) => rejected.fmt(f),
-            CallError::Failed(error) => write!(f, "the call was made and failed: {error}"),
+            BreakerError::Rejected(rejected) => rejected.fmt(f),
+            BreakerError::Failed(error) => write!(f, "the call was made and failed: {error}"),
         }
     }
 }
 
-impl<E: Error + 'static> Error for CallError<E> {
+impl<E: Error + 'static> Error for BreakerError<E> {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
         match self {
-            CallError::Rejected(_) => None,
-            CallError::Failed(error) => Some(error),
+            BreakerError::Rejected(_) => None,
+            BreakerError::Failed(error) => Some(error),
         }
     }
 }

@@ -85,7 +85,7 @@ impl Budget {
 
 /// Too large a share of the recent requests were retried already. Nothing was spent; do not retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released as it is")]
+#[allow(clippy::exhaustive_structs, reason = "it has no fields")]
 pub struct BudgetExhausted;
 
 impl fmt::Display for BudgetExhausted {

@@ -88,7 +88,7 @@ impl FeatureState {
 
 /// No feature of this name was configured.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct UnknownFeature {
     /// The name.
     pub name: String,

@@ -35,7 +35,7 @@ struct Observed {
 
 /// The level changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct LevelChange {
     /// The level before; 0 is everything on.
     pub from: u8,

@@ -40,7 +40,7 @@
 //!
 //! **When not to use it.** Several backends that can stand in for each other need a breaker each,
 //! and the next attempt goes to another one. For many hosts, keep one dependency for each in a
-//! [`Keyed`](crate::keyed::Keyed).
+//! [`PerKey`](crate::keyed::PerKey).
 //!
 //! ```
 //! # tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build()?.block_on(async {

@@ -7,7 +7,7 @@ use treewarden_base::sync::MutexExt;
 
 /// A value, and where it comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Answer<T> {
     /// The value.
     pub value: T,

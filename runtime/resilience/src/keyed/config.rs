@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use super::{Keyed, Policy, Template};
+use super::{PerKey, Policy, Template};
 use crate::bounds::{Bounds, ConfigError};
 
-/// Builds a [`Keyed`].
+/// Builds a [`PerKey`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KeyedConfig {
+pub struct PerKeyConfig {
     pub(super) keys_max: usize,
     pub(super) idle_timeout: Duration,
 }
 
-impl Default for KeyedConfig {
+impl Default for PerKeyConfig {
     /// Keeps at most 10,000 keys, which expire after 10 minutes without use.
     fn default() -> Self {
         Self {
@@ -22,7 +22,7 @@ impl Default for KeyedConfig {
     }
 }
 
-impl KeyedConfig {
+impl PerKeyConfig {
     /// Sets the maximum number of keys, from 1 to 100 million.
     #[must_use]
     pub fn keys_max(mut self, keys_max: usize) -> Self {
@@ -41,7 +41,7 @@ impl KeyedConfig {
     pub fn build<K, P: Policy>(
         self,
         template: impl Template<P>,
-    ) -> Result<Keyed<K, P>, ConfigError> {
+    ) -> Result<PerKey<K, P>, ConfigError> {
         template.instantiate()?;
         self.build_with(move |_| {
             let policy = template.instantiate();
@@ -54,9 +54,9 @@ impl KeyedConfig {
     pub fn build_with<K, P: Policy>(
         self,
         create: impl Fn(&K) -> P + Send + Sync + 'static,
-    ) -> Result<Keyed<K, P>, ConfigError> {
+    ) -> Result<PerKey<K, P>, ConfigError> {
         self.check()?;
-        Ok(Keyed::new(self, Box::new(create)))
+        Ok(PerKey::new(self, Box::new(create)))
     }
 
     fn check(self) -> Result<(), ConfigError> {

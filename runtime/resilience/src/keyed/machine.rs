@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use treewarden_base::sync::MutexExt;
 
 use super::policies::has_clones;
-use super::{KeyedConfig, Policy};
+use super::{PerKeyConfig, Policy};
 use crate::status::{Describe, Passage, Status, Watch, Watched};
 
 /// The number of old keys that one lookup inspects, which bounds its time under the lock.
@@ -22,11 +22,11 @@ const INSPECTED_MAX: usize = 16;
 type Create<K, P> = Box<dyn Fn(&K) -> P + Send + Sync>;
 
 /// One policy of type `P` for each key of type `K`. Cheap to clone; clones share the policies.
-/// Built by [`KeyedConfig::build`]. Takes a short lock for each lookup.
-pub struct Keyed<K, P>(Arc<Shared<K, P>>);
+/// Built by [`PerKeyConfig::build`]. Takes a short lock for each lookup.
+pub struct PerKey<K, P>(Arc<Shared<K, P>>);
 
 struct Shared<K, P> {
-    config: KeyedConfig,
+    config: PerKeyConfig,
     create: Create<K, P>,
     table: Mutex<Table<K, P>>,
 }
@@ -57,8 +57,8 @@ impl<P: Policy> Entry<P> {
     }
 }
 
-impl<K, P> Keyed<K, P> {
-    pub(super) fn new(config: KeyedConfig, create: Create<K, P>) -> Self {
+impl<K, P> PerKey<K, P> {
+    pub(super) fn new(config: PerKeyConfig, create: Create<K, P>) -> Self {
         let table = Table {
             by_key: HashMap::new(),
             by_turn: BTreeMap::new(),
@@ -79,7 +79,7 @@ impl<K, P> Keyed<K, P> {
     }
 }
 
-impl<K: Clone + Eq + Hash, P: Policy> Keyed<K, P> {
+impl<K: Clone + Eq + Hash, P: Policy> PerKey<K, P> {
     /// Returns the policy of `key`, and creates it if the key is new or has expired.
     pub fn get<Q>(&self, key: &Q, now: Instant) -> Arc<P>
     where
@@ -195,7 +195,7 @@ impl<K: Clone + Eq + Hash, P: Policy> Table<K, P> {
     }
 }
 
-impl<K, P> Describe for Keyed<K, P> {
+impl<K, P> Describe for PerKey<K, P> {
     /// A full table still admits every key, so its passage is always free.
     fn status(&self, _: Instant) -> Status {
         let table = self.0.table.locked();
@@ -209,22 +209,22 @@ impl<K, P> Describe for Keyed<K, P> {
     }
 }
 
-impl<K: Send + 'static, P: Policy> Watch for Keyed<K, P> {
+impl<K: Send + 'static, P: Policy> Watch for PerKey<K, P> {
     fn watch(&self, name: impl Into<Arc<str>>) -> Watched {
         let shared = Arc::downgrade(&self.0);
-        Watched::new(name, move |now| Some(Keyed(shared.upgrade()?).status(now)))
+        Watched::new(name, move |now| Some(PerKey(shared.upgrade()?).status(now)))
     }
 }
 
-impl<K, P> Clone for Keyed<K, P> {
+impl<K, P> Clone for PerKey<K, P> {
     fn clone(&self) -> Self {
         Self(self.0.clone())
     }
 }
 
-impl<K, P> fmt::Debug for Keyed<K, P> {
+impl<K, P> fmt::Debug for PerKey<K, P> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Keyed")
+        f.debug_struct("PerKey")
             .field("config", &self.0.config)
             .field("keys", &self.keys())
             .finish_non_exhaustive()

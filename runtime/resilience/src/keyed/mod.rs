@@ -9,7 +9,7 @@
 //!   dependency holds it too. Expiry therefore never frees a permit or closes a breaker. An open
 //!   breaker that gets no more calls stays until it is evicted.
 //! - An expired key starts with a new policy. It loses the limit that a limiter has learned, and
-//!   any setting that was changed at run time. Set lasting limits in [`KeyedConfig::build_with`].
+//!   any setting that was changed at run time. Set lasting limits in [`PerKeyConfig::build_with`].
 //! - A new key is never rejected. At the maximum, it evicts the least recently used key that is not
 //!   busy. If the 16 oldest keys are all busy, it evicts the oldest one. An evicted key starts with
 //!   a new policy, so choose a maximum above the number of active keys, and monitor `evicted`.
@@ -22,11 +22,11 @@
 //!
 //! ```
 //! use std::time::{Duration, Instant};
-//! use treewarden_resilience::keyed::{Keyed, KeyedConfig};
+//! use treewarden_resilience::keyed::{PerKey, PerKeyConfig};
 //! use treewarden_resilience::rate::{Rate, RateConfig};
 //!
 //! let rate = RateConfig::new(1, Duration::from_secs(1));
-//! let tenants: Keyed<String, Rate> = KeyedConfig::default().build(rate)?;
+//! let tenants: PerKey<String, Rate> = PerKeyConfig::default().build(rate)?;
 //! let now = Instant::now();
 //! assert!(tenants.get("ann", now).try_acquire(1, now).is_ok());
 //! assert!(tenants.get("ann", now).try_acquire(1, now).is_err());
@@ -40,6 +40,6 @@ mod policies;
 #[cfg(test)]
 mod tests;
 
-pub use config::KeyedConfig;
-pub use machine::Keyed;
+pub use config::PerKeyConfig;
+pub use machine::PerKey;
 pub use policies::{Policy, Template};

@@ -14,7 +14,7 @@ use crate::limiter::{Limiter, LimiterConfig};
 use crate::rate::{Rate, RateConfig};
 use crate::throttle::{Throttle, ThrottleConfig};
 
-/// A policy that a [`Keyed`](super::Keyed) can hold.
+/// A policy that a [`PerKey`](super::PerKey) can hold.
 pub trait Policy: Send + Sync + 'static {
     /// Returns whether a new policy cannot replace this one, because it has calls in flight,
     /// permits to replenish or a breaker that is open, half-open or forced. It is called under a

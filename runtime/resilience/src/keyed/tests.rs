@@ -11,17 +11,17 @@ use crate::rate::{Rate, RateConfig};
 use crate::status::{Describe, MetricValue};
 use crate::testing::{for_seeds, ms, secs};
 
-fn config(keys_max: usize) -> KeyedConfig {
-    KeyedConfig::default()
+fn config(keys_max: usize) -> PerKeyConfig {
+    PerKeyConfig::default()
         .keys_max(keys_max)
         .idle_timeout(secs(60))
 }
 
-fn bulkheads(keys_max: usize) -> Keyed<u64, Bulkhead> {
+fn bulkheads(keys_max: usize) -> PerKey<u64, Bulkhead> {
     config(keys_max).build(BulkheadConfig::new(1)).unwrap()
 }
 
-fn evicted<K, P>(keyed: &Keyed<K, P>) -> MetricValue {
+fn evicted<K, P>(keyed: &PerKey<K, P>) -> MetricValue {
     keyed.status(Instant::now()).figures[2].1
 }
 
@@ -47,11 +47,11 @@ fn expiry_never_lifts_a_limit() {
     let _permit = bulkheads.get(&1, now).try_acquire(0).unwrap();
     assert!(bulkheads.get(&1, later).try_acquire(0).is_err());
 
-    let rates: Keyed<u8, Rate> = config(10).build(RateConfig::new(1, secs(3600))).unwrap();
+    let rates: PerKey<u8, Rate> = config(10).build(RateConfig::new(1, secs(3600))).unwrap();
     rates.get(&1, now).try_acquire(1, now).unwrap();
     assert!(rates.get(&1, later).try_acquire(1, later).is_err());
 
-    let breakers: Keyed<u8, Breaker> = config(10).build(BreakerConfig::default()).unwrap();
+    let breakers: PerKey<u8, Breaker> = config(10).build(BreakerConfig::default()).unwrap();
     breakers.get(&1, now).force_open(now);
     assert_eq!(breakers.get(&1, later).state(), State::ForcedOpen);
 }
@@ -59,7 +59,7 @@ fn expiry_never_lifts_a_limit() {
 #[test]
 fn key_does_not_expire_while_a_caller_holds_a_clone() {
     fn check<P: Policy + Clone>(template: impl Template<P>) {
-        let keyed: Keyed<u8, P> = config(10).build(template).unwrap();
+        let keyed: PerKey<u8, P> = config(10).build(template).unwrap();
         let now = Instant::now();
         let policy = Arc::downgrade(&keyed.get(&1, now));
         let held = P::clone(&keyed.get(&1, now));
@@ -88,7 +88,7 @@ fn keys_that_share_one_policy_expire() {
 #[test]
 fn only_a_closed_breaker_expires() {
     let breaker = BreakerConfig::default().min_calls(1);
-    let breakers: Keyed<u8, Breaker> = config(10).build(breaker).unwrap();
+    let breakers: PerKey<u8, Breaker> = config(10).build(breaker).unwrap();
     let now = Instant::now();
     let later = now + secs(600);
     breakers.get(&1, now).try_acquire(now).unwrap().failure(now);
@@ -152,8 +152,8 @@ fn keys_can_have_different_limits() {
 
 #[test]
 fn invalid_template_or_bound_is_rejected_at_the_start() {
-    let field = |config: KeyedConfig, permits| {
-        let built: Result<Keyed<u8, _>, _> = config.build(BulkheadConfig::new(permits));
+    let field = |config: PerKeyConfig, permits| {
+        let built: Result<PerKey<u8, _>, _> = config.build(BulkheadConfig::new(permits));
         built.unwrap_err().field
     };
     assert_eq!(field(config(10), 0), "permits");

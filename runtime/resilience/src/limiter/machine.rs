@@ -57,7 +57,7 @@ struct Learning {
 /// The error for a call whose class has reached its concurrency limit. The call was not made. Shed
 /// it, or report that the service is overloaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Saturated {
     /// Calls in flight when this one was refused.
     pub in_flight: u32,

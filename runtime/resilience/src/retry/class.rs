@@ -35,7 +35,7 @@ impl Class {
 
 /// A failed attempt, classified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[allow(clippy::exhaustive_structs, reason = "classifiers construct it")]
 pub struct Failed {
     /// The class of the failure.
     pub class: Class,

@@ -37,7 +37,10 @@ impl fmt::Display for GiveUp {
 
 /// The error of an operation that has failed and is not retried any more.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[allow(
+    clippy::exhaustive_structs,
+    reason = "callers take it apart, and wrap its error"
+)]
 pub struct RetryError<E> {
     /// Why it was not tried again.
     pub reason: GiveUp,

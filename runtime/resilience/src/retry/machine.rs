@@ -121,7 +121,7 @@ impl Drop for Paid {
 
 /// One attempt, about to be made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Attempt {
     /// The number of the attempt, starting at 1.
     pub number: u32,

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use super::*;
 use crate::IdempotencyKey;
 use crate::backoff::{Backoff, BackoffConfig, Jitter};
-use crate::breaker::{BreakerConfig, CallError};
+use crate::breaker::{BreakerConfig, BreakerError};
 use crate::budget::BudgetConfig;
 use crate::testing::{for_seeds, ms, secs};
 
@@ -385,7 +385,7 @@ async fn run_backs_off_and_returns_the_first_success() {
 async fn an_open_breaker_ends_a_retry_at_once_unless_it_is_told_to_wait() {
     let breaker = BreakerConfig::default().min_calls(1).open_for(secs(5));
     let breaker = breaker.build().unwrap();
-    let run = async |classify: fn(&CallError<()>) -> Failed| {
+    let run = async |classify: fn(&BreakerError<()>) -> Failed| {
         let begun = tokio::time::Instant::now();
         let retry = config().build().unwrap();
         let outcome = retry.run(Idempotency::Natural, classify, |_| {
@@ -393,9 +393,9 @@ async fn an_open_breaker_ends_a_retry_at_once_unless_it_is_told_to_wait() {
         });
         (outcome.await.unwrap_err().attempts, begun.elapsed())
     };
-    let fails_fast = |error: &CallError<()>| match error {
-        CallError::Rejected(rejected) => (*rejected).into(),
-        CallError::Failed(()) => Class::NotHandled.into(),
+    let fails_fast = |error: &BreakerError<()>| match error {
+        BreakerError::Rejected(rejected) => (*rejected).into(),
+        BreakerError::Failed(()) => Class::NotHandled.into(),
     };
     assert_eq!(
         run(fails_fast).await,
@@ -403,9 +403,9 @@ async fn an_open_breaker_ends_a_retry_at_once_unless_it_is_told_to_wait() {
         "one call, one rejection"
     );
     assert_eq!(run(fails_fast).await, (1, ms(0)));
-    let waits = |error: &CallError<()>| match error {
-        CallError::Rejected(rejected) => rejected.wait_for_probe(),
-        CallError::Failed(()) => Class::Permanent.into(),
+    let waits = |error: &BreakerError<()>| match error {
+        BreakerError::Rejected(rejected) => rejected.wait_for_probe(),
+        BreakerError::Failed(()) => Class::Permanent.into(),
     };
     // 100 ms of the open time have passed, and the backoff adds another 100 ms.
     assert_eq!(run(waits).await, (2, secs(5)));
@@ -417,9 +417,9 @@ async fn retries_that_get_no_probe_wait_until_the_probes_have_passed() {
     let now = tokio::time::Instant::now().into_std();
     breaker.try_acquire(now).unwrap().failure(now);
 
-    let waits = |error: &CallError<()>| match error {
-        CallError::Rejected(rejected) => rejected.wait_for_probe(),
-        CallError::Failed(()) => Class::Permanent.into(),
+    let waits = |error: &BreakerError<()>| match error {
+        BreakerError::Rejected(rejected) => rejected.wait_for_probe(),
+        BreakerError::Failed(()) => Class::Permanent.into(),
     };
     let mut jobs = tokio::task::JoinSet::new();
     for _ in 0..20 {

@@ -59,10 +59,6 @@ pub enum MetricValue {
     Count(u64),
 }
 
-/// The old name of [`MetricValue`]. It is not a type alias, so that its variants can be imported.
-#[doc(hidden)]
-pub use MetricValue as Figure;
-
 /// A policy at one moment.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]

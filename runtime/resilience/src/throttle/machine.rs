@@ -139,7 +139,7 @@ impl Throttle {
 /// The request was not sent, because the destination is rejecting too many requests. Give up or use
 /// a fallback, but do not retry.
 #[derive(Clone, Copy, Debug, PartialEq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Throttled {
     /// The share of requests that is currently rejected locally.
     pub probability: f64,

@@ -63,7 +63,7 @@ impl Deadline {
 
 /// The deadline came before the answer. If the work had begun, it may have had its effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct DeadlineOver {
     /// Whether the work had started. If not, the deadline had already passed, and it is safe to run
     /// the work elsewhere.

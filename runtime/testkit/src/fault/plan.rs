@@ -51,7 +51,7 @@ pub enum Fault {
 
 /// One fault that was injected.
 #[derive(Clone, Debug)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Injected {
     /// The kind of fault.
     pub fault: Fault,

@@ -14,7 +14,7 @@ use super::{
 
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 pub struct Run {
     /// The seed of the run.
     pub seed: u64,

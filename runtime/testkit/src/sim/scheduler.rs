@@ -28,7 +28,7 @@ use treewarden_base::{
     random::{Random, mix},
     sync::MutexExt,
 };
-use treewarden_runtime::{Task, TaskScheduler};
+use treewarden_runtime::plumbing::{Task, TaskScheduler};
 
 /// The average number of turns for which a priority lasts.
 const PRIORITY_TURNS: usize = 16;

@@ -10,7 +10,7 @@ use nix::sys::signal::Signal;
 /// The error for a process that exited unsuccessfully. It is the failure in
 /// [`ExitReason::Failed`](treewarden_runtime::ExitReason::Failed), to be found with `downcast_ref`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(clippy::exhaustive_structs, reason = "released with public fields")]
+#[non_exhaustive]
 #[cfg(feature = "process")]
 pub struct ProcessFailed {
     /// Its exit code or signal.

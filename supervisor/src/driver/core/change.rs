@@ -9,7 +9,7 @@ use treewarden_runtime::{AddressState, ExitReason, Failure};
 
 use super::{ChildEntry, Core};
 use crate::driver::{ChildSite, SupervisorCell};
-use crate::error::{CallError, SiblingError};
+use crate::error::{SiblingError, SupervisorError};
 use crate::machine::{AdminError, Changed, ChildKey, ChildSpec, Status, Strategy, ids_in};
 use crate::spec::Child;
 use crate::spec::Supervisor;
@@ -27,13 +27,13 @@ pub(crate) enum ChangedBy {
 pub(crate) struct PendingChange {
     pub(crate) supervisor: Supervisor,
     pub(crate) by: ChangedBy,
-    pub(crate) reply: oneshot::Sender<Result<Changed, CallError>>,
+    pub(crate) reply: oneshot::Sender<Result<Changed, SupervisorError>>,
     /// Keeps the next caller from reading the specification until this change is done.
     pub(crate) _turn: OwnedMutexGuard<()>,
 }
 
 /// Returns the error for a list with a child that could not be started as specified.
-fn refusal(failure: Failure) -> CallError {
+fn refusal(failure: Failure) -> SupervisorError {
     AdminError::StartFailed(ExitReason::Failed(failure))
 }
 
@@ -86,7 +86,7 @@ impl Core {
         cell: &SupervisorCell,
         mut supervisor: Supervisor,
         by: ChangedBy,
-    ) -> Result<Changed, CallError> {
+    ) -> Result<Changed, SupervisorError> {
         // The external configuration overrides the new values too. `false` means that the
         // supervisor is not new, so its configured number of workers is not applied again.
         if let Some(tune) = cell.log.tune() {
@@ -167,7 +167,7 @@ impl Core {
     }
 
     /// Rejects a specification for an existing child that would keep running as something else.
-    fn check_kinds(&self, specs: &[ChildSpec]) -> Result<(), CallError> {
+    fn check_kinds(&self, specs: &[ChildSpec]) -> Result<(), SupervisorError> {
         for spec in specs {
             let key = self.machine.child_by_id(&spec.id);
             let Some((key, child)) = key.zip(key.and_then(|key| self.machine.child(key))) else {
@@ -190,7 +190,7 @@ impl Core {
 
     /// Rejects a list in which a child would start before a sibling that it uses. Unlisted children
     /// start last.
-    fn check_start_order(&self, specs: &[ChildSpec]) -> Result<(), CallError> {
+    fn check_start_order(&self, specs: &[ChildSpec]) -> Result<(), SupervisorError> {
         let listed: HashSet<_> = specs.iter().map(|spec| &*spec.id).collect();
         let is_sibling = |id| listed.contains(id) || self.machine.child_by_id(id).is_some();
 

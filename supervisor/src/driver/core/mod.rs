@@ -41,7 +41,7 @@ use super::control::Control;
 use super::inbox::EarlierMessages;
 use super::reading::RemovedTotals;
 use super::{Building, ChildSite, View};
-use crate::error::{CallError, SiblingError, StartError};
+use crate::error::{SiblingError, StartError, SupervisorError};
 use crate::machine::{
     Answer, CallId, ChildKey, Command, Event, Exceeded, ExitCause, ExitClass, Machine, Reason,
     Request, Timer,
@@ -115,7 +115,7 @@ pub(crate) enum Message {
     Kill,
 }
 
-pub(crate) type Reply = oneshot::Sender<Result<Answer, CallError>>;
+pub(crate) type Reply = oneshot::Sender<Result<Answer, SupervisorError>>;
 
 /// The mutable state of a supervisor.
 pub(crate) struct Core {

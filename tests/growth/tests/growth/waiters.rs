@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep, timeout};
 use treewarden_resilience::IdempotencyKey;
 use treewarden_resilience::bulkhead::BulkheadConfig;
 use treewarden_resilience::idempotency::{Begin, IdempotencyConfig};
-use treewarden_resilience::keyed::{Keyed, KeyedConfig};
+use treewarden_resilience::keyed::{PerKey, PerKeyConfig};
 use treewarden_resilience::rate::{Rate, RateConfig};
 use treewarden_runtime::{Mailbox, Shedding, System};
 
@@ -123,8 +123,8 @@ async fn callers_of_a_rate_limit(size: usize) {
 
 /// The tables hold half of the keys, and their entries expire before the second round.
 async fn keys_of_policies(size: usize) {
-    let rates = KeyedConfig::default().keys_max(size / 2);
-    let rates: Keyed<usize, Rate> = rates.build(RateConfig::new(1, SECOND)).unwrap();
+    let rates = PerKeyConfig::default().keys_max(size / 2);
+    let rates: PerKey<usize, Rate> = rates.build(RateConfig::new(1, SECOND)).unwrap();
     let results = IdempotencyConfig::default().keys_max(size / 2).keep(SECOND);
     let results = results.build::<()>().unwrap();
     for first in [0, size] {

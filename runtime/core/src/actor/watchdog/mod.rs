@@ -95,6 +95,7 @@ impl HandlerBudget {
 
 /// A handler took longer than its budget.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Overrun {
     /// The label of its message; see [`Actor::label`](crate::Actor::label).
     pub label: &'static str,
@@ -155,6 +156,7 @@ impl fmt::Display for Overrun {
 
 /// The error of an incarnation whose handler was cancelled because it took too long.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct HandlerOverran {
     /// The label of its message.
     pub label: &'static str,

@@ -2,7 +2,7 @@
 
 use std::{ptr, thread::panicking, time::Instant};
 
-use crate::monitoring::recorders::{Counter, Histogram};
+use metrics::{Counter, Histogram, counter, histogram};
 
 /// The metric handles of one actor instance.
 pub(super) struct Meters {
@@ -25,7 +25,7 @@ impl Meters {
     pub(super) fn new(actor: &'static str) -> Self {
         Self {
             actor,
-            starts: Counter::register("actor.starts", &[("actor", actor)]),
+            starts: counter!("actor.starts", "actor" => actor),
             labels: Vec::new(),
         }
     }
@@ -56,9 +56,9 @@ impl Meters {
 impl Meter {
     #[cold]
     fn new(actor: &'static str, label: &'static str) -> Self {
-        let outcome = |outcome| {
+        let outcome = |outcome: &'static str| {
             let labels = [("actor", actor), ("message", label), ("outcome", outcome)];
-            Counter::register("actor.messages", &labels)
+            counter!("actor.messages", &labels)
         };
         Self {
             label,
@@ -66,9 +66,9 @@ impl Meter {
             failed: outcome("failed"),
             panicked: outcome("panicked"),
             cut: outcome("cut"),
-            duration_s: Histogram::register(
+            duration_s: histogram!(
                 "actor.message.process.duration",
-                &[("actor", actor), ("message", label)],
+                &[("actor", actor), ("message", label)]
             ),
         }
     }

@@ -34,7 +34,6 @@ pub(crate) mod own_parent;
 ///
 /// - `actor` is the type of the actor, and `path` is its path.
 /// - `label` is the label of the message.
-/// - `message` is the old name of `label`, kept until 1.0. Formatters print it without the name.
 /// - `incarnation` is the number of the incarnation, starting at 1.
 /// - `request_id`, `attempt` and `trace_parent` come from the [`MessageContext`], if the message
 ///   has one.
@@ -141,7 +140,6 @@ impl<A: Actor> Observed<A> {
                 trace_parent = trace_parent,
                 otel.kind = kind,
                 otel.status_code = Empty,
-                message = label,
             )
         };
 

@@ -57,9 +57,9 @@ pub(super) enum Discipline {
 
 impl Shedding {
     /// The default target for the queueing delay of a healthy queue (RFC 8289, section 4.3).
-    pub const DEFAULT_TARGET: Duration = Duration::from_millis(5);
+    const DEFAULT_TARGET: Duration = Duration::from_millis(5);
     /// The default interval for which the target may be exceeded (RFC 8289, section 4.4).
-    pub const DEFAULT_INTERVAL: Duration = Duration::from_millis(100);
+    const DEFAULT_INTERVAL: Duration = Duration::from_millis(100);
 
     /// Creates the recommended policy for a service under open-loop load, with deadlines and
     /// criticality classes.

@@ -3,10 +3,10 @@
 
 use std::mem;
 
+use metrics::{counter, gauge};
 use treewarden_base::sync::MutexExt;
 
 use super::{MetricValue, ProtectionSnapshot, Protections, Shown};
-use crate::monitoring::recorders::{Counter, set_gauge};
 
 /// The values that were last published for one protection.
 #[derive(Default)]
@@ -73,8 +73,8 @@ impl Shown {
                 MetricValue::Gauge(value) => set(&seen, figure, value),
                 MetricValue::Count(now) => {
                     let risen = self.published.locked().risen(figure, now);
-                    let labels = [("name", &*seen.name)];
-                    Counter::register(&metric(&seen, figure), &labels).increment(risen);
+                    counter!(metric(&seen, figure), "name" => seen.name.to_string())
+                        .increment(risen);
                 }
             }
         }
@@ -94,7 +94,7 @@ impl Shown {
 }
 
 fn set(seen: &ProtectionSnapshot, figure: &str, value: f64) {
-    set_gauge(&metric(seen, figure), &[("name", &seen.name)], value);
+    gauge!(metric(seen, figure), "name" => seen.name.to_string()).set(value);
 }
 
 fn metric(seen: &ProtectionSnapshot, figure: &str) -> String {

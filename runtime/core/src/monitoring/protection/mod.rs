@@ -46,10 +46,6 @@ pub enum MetricValue {
     Count(u64),
 }
 
-/// The old name of [`MetricValue`]. It is not a type alias, so that its variants can be imported.
-#[doc(hidden)]
-pub use MetricValue as Figure;
-
 /// One protection at one moment. Build it with [`new`](Self::new) and the methods that add to it.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
@@ -97,13 +93,6 @@ impl ProtectionSnapshot {
     pub fn metric(mut self, name: &'static str, value: MetricValue) -> Self {
         self.figures.push((name, value));
         self
-    }
-
-    /// The old name of [`metric`](Self::metric).
-    #[deprecated(since = "0.1.2", note = "renamed to `metric`")]
-    #[doc(hidden)]
-    pub fn figure(self, name: &'static str, value: MetricValue) -> Self {
-        self.metric(name, value)
     }
 
     /// Returns whether the protection restricts any calls.

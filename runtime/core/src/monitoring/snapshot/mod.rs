@@ -20,6 +20,7 @@ use crate::{failure::exit::ExitReason, mailbox::ByClass};
 /// It holds all details of every node. For sums, a part of a tree or the busiest nodes, [`Reader`]
 /// is cheaper.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Snapshot {
     /// The name of the system.
     pub system: Arc<str>,
@@ -31,6 +32,7 @@ pub struct Snapshot {
 
 /// One node of the tree.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct TreeSnapshot {
     /// Its path, for example `/app/counter`.
     pub path: Arc<str>,

@@ -215,7 +215,7 @@ impl Slice {
 
     /// Returns the totals of this supervisor's [group](super::group_of), which exclude the
     /// descendants of removed children.
-    pub fn totals_here(&self) -> Totals {
+    pub(crate) fn totals_here(&self) -> Totals {
         let mut totals = self.left;
         for node in &self.nodes {
             totals += node.totals;

@@ -72,14 +72,6 @@ impl Ejection {
         self
     }
 
-    /// The old name of [`share_max`](Self::share_max).
-    #[deprecated(since = "0.1.2", note = "renamed to `share_max`")]
-    #[doc(hidden)]
-    #[must_use]
-    pub fn at_most(self, share: f64) -> Self {
-        self.share_max(share)
-    }
-
     /// Returns whether another worker may be ejected when `ejected` of `workers` already are.
     #[must_use]
     pub fn has_room(&self, ejected: usize, workers: usize) -> bool {
@@ -157,7 +149,7 @@ impl Health {
     }
 
     /// Ejects the worker for `length` or, with `None`, until it is [readmitted](Self::readmit).
-    pub fn eject_by_hand(&mut self, now: Instant, length: Option<Duration>) {
+    pub(crate) fn eject_by_hand(&mut self, now: Instant, length: Option<Duration>) {
         self.forget_failures();
         self.out = Some(Out {
             since: now,

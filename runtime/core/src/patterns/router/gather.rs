@@ -95,6 +95,7 @@ impl<'a, M, T, F, R> Gather<'a, M, T, F, R> {
 
 /// The result of a [`Gather`]. `W` identifies a worker, and `E` is the error of an ask.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Gathered<T, W = Arc<str>, E = RoutedAskError> {
     /// The answers, in the order in which they came.
     pub answers: Vec<T>,

@@ -117,7 +117,7 @@ pub struct Router<M> {
     owner: Option<Arc<dyn Send + Sync>>,
 }
 
-// The owner is only dropped, and must not take these traits away from the released type.
+// The owner is only dropped, so it does not affect unwind safety.
 impl<M> UnwindSafe for Router<M> {}
 impl<M> RefUnwindSafe for Router<M> {}
 

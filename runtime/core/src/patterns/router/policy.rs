@@ -39,6 +39,7 @@ pub enum Routing {
 
 /// The peak-EWMA averaging of latencies: an increase applies immediately, and a decrease gradually.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct PeakEwma {
     /// The time without a sample after which a latency estimate has decayed to about a third (1/e),
     /// so that a slow worker is tried again.

@@ -344,6 +344,7 @@ impl<T: Target<Message: Clone>> Drop for Pass<'_, T> {
 
 /// The result of a [`broadcast`](Router::broadcast).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Broadcast {
     /// The number of workers that accepted the message.
     pub told: usize,

@@ -22,13 +22,6 @@ impl<M: Send + 'static> Router<M> {
             Some(vec![family(&name, router.balancer(), &router)])
         });
     }
-
-    /// The old name of [`register_metrics`](Self::register_metrics).
-    #[deprecated(since = "0.1.2", note = "renamed to `register_metrics`")]
-    #[doc(hidden)]
-    pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
-        self.register_metrics(system, name);
-    }
 }
 
 fn family<M: Send + 'static>(name: &str, balancer: &Balancer, router: &Router<M>) -> MetricFamily {

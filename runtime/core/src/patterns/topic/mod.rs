@@ -78,6 +78,7 @@ struct Inner<T> {
 
 /// The result of publishing a message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Published {
     /// How many subscribers took it.
     pub delivered: usize,

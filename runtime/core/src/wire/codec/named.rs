@@ -34,7 +34,7 @@ pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
 }
 
 /// Encodes `value` into a new buffer, unless it fails its [`trial`].
-pub fn to_tried_vec<T: Serialize + DeserializeOwned + 'static>(
+pub(crate) fn to_tried_vec<T: Serialize + DeserializeOwned + 'static>(
     value: &T,
 ) -> Result<Vec<u8>, Error> {
     trial::begin();

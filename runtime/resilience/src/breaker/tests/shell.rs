@@ -5,10 +5,10 @@ use std::sync::Arc;
 use tokio::time::{sleep, timeout};
 
 use super::config;
-use crate::breaker::{Breaker, CallError, Outcome, State};
+use crate::breaker::{Breaker, BreakerError, Outcome, State};
 use crate::testing::{ms, secs};
 
-async fn fail(breaker: &Breaker) -> Result<(), CallError<&'static str>> {
+async fn fail(breaker: &Breaker) -> Result<(), BreakerError<&'static str>> {
     breaker.call(async { Err("down") }).await
 }
 
@@ -16,12 +16,12 @@ async fn fail(breaker: &Breaker) -> Result<(), CallError<&'static str>> {
 async fn calls_fail_then_are_rejected_then_probe_then_pass() {
     let breaker = config().build().unwrap();
     for _ in 0..4 {
-        assert_eq!(fail(&breaker).await, Err(CallError::Failed("down")));
+        assert_eq!(fail(&breaker).await, Err(BreakerError::Failed("down")));
     }
     let unreachable = async { unreachable!("the call was made") };
     let rejected = breaker.call::<(), &str>(unreachable).await;
     assert!(
-        matches!(rejected, Err(CallError::Rejected(_))),
+        matches!(rejected, Err(BreakerError::Rejected(_))),
         "{rejected:?}"
     );
     sleep(secs(1)).await;
@@ -56,7 +56,7 @@ async fn an_error_that_is_the_callers_fault_does_not_count() {
     for _ in 0..20 {
         let blame = |outcome: &Result<(), &str>| *outcome != Err("bad request");
         let outcome = breaker.call_with(blame, async { Err("bad request") }).await;
-        assert_eq!(outcome, Err(CallError::Failed("bad request")));
+        assert_eq!(outcome, Err(BreakerError::Failed("bad request")));
     }
     assert_eq!(breaker.state(), State::Closed);
 }
@@ -85,7 +85,7 @@ async fn uncounted_calls_neither_hide_failures_nor_pass_as_probes() {
         for _ in 0..20 {
             let call = async { Err::<(), _>("full") };
             let result = breaker.call_classified(|_| Outcome::NotCounted, call).await;
-            assert_eq!(result, Err(CallError::Failed("full")));
+            assert_eq!(result, Err(BreakerError::Failed("full")));
         }
     };
     for _ in 0..4 {

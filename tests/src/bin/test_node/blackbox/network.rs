@@ -62,8 +62,7 @@ pub(crate) async fn problems(
     let mut problems = Vec::new();
     if let Some(consensus) = consensus {
         match consensus.report().await {
-            #[allow(deprecated, reason = "this file is also built against release 0.1.1")]
-            Ok(voters) if voters.is_well() => {}
+            Ok(voters) if voters.is_healthy() => {}
             Ok(voters) => problems.push(format!("voters: {voters}")),
             Err(error) => problems.push(format!("voters: {error}")),
         }
