@@ -33,11 +33,11 @@
 //! ```
 //!
 //! Start with [`Consensus`]. On Unix, the module `control` manages the voters of a running store.
-//! [`engine`] and [`state`] are for programs that run a voter on their own network.
 //!
 #![doc = include_str!("../docs/guide.md")]
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
 pub mod engine;
 #[doc(hidden)]
 pub mod host;
@@ -45,9 +45,10 @@ mod log;
 #[doc(hidden)]
 pub mod raft;
 mod service;
-pub mod state;
+mod state;
 
-pub use engine::Timing;
+#[doc(inline)]
+pub use engine::{OpenError, Timing};
 #[cfg(unix)]
 pub use service::control;
 pub use service::{

@@ -11,7 +11,7 @@ use treewarden_consensus::engine::{
     Answer, Call, Engine, EngineOptions, OpenError, PeerError, Peers, Refusal, Request, Role,
     Timing, VoterChange, VoterId, recover,
 };
-use treewarden_consensus::state::{Expected, Limit, VALUE_MAX};
+use treewarden_consensus::engine::{Expected, Limit, VALUE_MAX};
 use treewarden_persistence::storage::{Fault, Files, Operation, SimulatedDisk};
 
 const TTL: Duration = Duration::from_secs(10);

@@ -32,11 +32,9 @@ fn runtime() -> Runtime {
 #[test]
 fn call_waits_for_the_election_and_not_for_the_killed_leader() {
     let scratch = temp_dir();
-    let timing = Timing {
-        heartbeat: Duration::from_millis(50),
-        election: (Duration::from_millis(300), Duration::from_millis(600)),
-        ..Timing::default()
-    };
+    let mut timing = Timing::default();
+    timing.heartbeat = Duration::from_millis(50);
+    timing.election = (Duration::from_millis(300), Duration::from_millis(600));
     let node = never_gives_up;
     let options = Options { timing, node };
     // Each node has its own runtime. Shutting that down stops all its tasks, and its socket goes

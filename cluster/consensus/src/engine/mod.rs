@@ -1,6 +1,6 @@
-//! One voter of the Raft store, for programs that supply their own network.
+//! One voter of the Raft store, on any network. [`Consensus`](crate::Consensus) runs it on a node.
 //!
-//! Most programs use [`Consensus`](crate::Consensus) instead, which runs a voter on a cluster node.
+//! This module is internal. The volumes share its network traits, and tests run it directly.
 //!
 //! A few voters replicate the same [`State`] with Raft. Each keeps it in memory and on its own
 //! disk. An [`Engine`] is one voter. It sends its requests through [`Peers`], and the receiving
@@ -68,6 +68,7 @@ pub use crate::log::OpenError;
 use crate::log::{self, Journal};
 use crate::raft::TokioRuntime;
 use crate::state::State;
+pub use crate::state::{Expected, Limit, VALUE_MAX};
 
 /// One voter of the Raft store.
 ///
@@ -193,12 +194,6 @@ impl Engine {
     /// `look` blocks all commands while it runs, so it should only copy what it needs.
     pub fn read_stale<T>(&self, look: impl FnOnce(&State) -> T) -> T {
         self.core.read_stale(look)
-    }
-
-    /// The former name of [`read_stale`](Self::read_stale).
-    #[deprecated(since = "0.1.2", note = "renamed to `read_stale`")]
-    pub fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
-        self.read_stale(look)
     }
 
     /// Subscribes to the index of the last applied entry. It increases with each change of the

@@ -57,6 +57,7 @@ impl PeerError {
 
 /// The Raft timing, which must be the same on all voters of a store.
 #[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
 pub struct Timing {
     /// The interval between the leader's heartbeats. The default is 150 ms.
     pub heartbeat: Duration,
@@ -83,28 +84,15 @@ impl Default for Timing {
 impl Timing {
     /// Returns how long the holder may use a lease, from when it **sent** the request.
     #[must_use]
-    pub fn holder_ttl(&self, ttl: Duration) -> Duration {
+    #[cfg(test)]
+    pub(crate) fn holder_ttl(&self, ttl: Duration) -> Duration {
         ttl.mul_f64(1.0 - self.drift)
-    }
-
-    /// The former name of [`holder_ttl`](Self::holder_ttl).
-    #[deprecated(since = "0.1.2", note = "renamed to `holder_ttl`")]
-    #[must_use]
-    pub fn owner_has(&self, ttl: Duration) -> Duration {
-        self.holder_ttl(ttl)
     }
 
     /// Returns how long the store keeps a lease, from when it **received** the request.
     #[must_use]
-    pub fn store_ttl(&self, ttl: Duration) -> Duration {
+    pub(crate) fn store_ttl(&self, ttl: Duration) -> Duration {
         ttl.mul_f64(1.0 + self.drift)
-    }
-
-    /// The former name of [`store_ttl`](Self::store_ttl).
-    #[deprecated(since = "0.1.2", note = "renamed to `store_ttl`")]
-    #[must_use]
-    pub fn store_waits(&self, ttl: Duration) -> Duration {
-        self.store_ttl(ttl)
     }
 
     /// Validates the settings. The error names the setting and its bound.

@@ -251,8 +251,8 @@ impl<R: AsyncRuntime> Group<R> {
             Err(AppendError::HigherVote(vote)) => return Ok(Response::HigherVote(vote.into())),
         };
         self.has_heard_leader.store(true, Ordering::Relaxed);
-        // openraft acknowledges a heartbeat without waiting for the disk. Leaders of all releases
-        // take prompt responses as proof that a follower could replace them.
+        // openraft acknowledges a heartbeat without waiting for the disk. Leaders take prompt
+        // responses as proof that a follower could replace them.
         if append.entries.is_empty() && self.disk.is_log_slow() {
             self.log.synced().await;
         }

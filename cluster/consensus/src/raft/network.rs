@@ -43,7 +43,7 @@ pub enum Request {
 #[derive(Debug)]
 pub enum Response {
     Appended,
-    /// Part of the wire formats, although no release sends it.
+    /// Part of the wire formats, although no node sends it.
     AppendedUpTo(Option<Position>),
     Conflict,
     HigherVote(Vote),
@@ -54,7 +54,7 @@ pub enum Response {
 /// Implements the conversions of `Request` and `Response` for an owner's two wire enums.
 ///
 /// The owners cannot share these enums. postcard encodes a variant by its position, and the
-/// released formats have Raft's variants at different positions.
+/// wire formats have Raft's variants at different positions.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! impl_raft_conversions {

@@ -38,7 +38,7 @@ pub(crate) struct Store {
 
 impl Store {
     /// Returns the placeholder of a node that has been part of a store but cannot name its voters.
-    /// Earlier releases take it for a store too, and do not bootstrap another one.
+    /// It counts as a store, so that no node bootstraps another one.
     pub(crate) fn unknown() -> Self {
         Self::default()
     }

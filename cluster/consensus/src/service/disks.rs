@@ -15,7 +15,7 @@ use treewarden_cluster::membership::{Metadata, State};
 
 use super::handle::Consensus;
 
-/// The key in a member's metadata values. Earlier releases ignore it.
+/// The key in a member's metadata values.
 const KEY: &str = "treewarden.disk";
 /// How long a fault must be known before work moves. In that time, other nodes can report a fault
 /// with the same cause.

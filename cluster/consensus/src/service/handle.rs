@@ -52,6 +52,7 @@ pub(crate) struct Inner {
 
 /// An entry of the map.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Entry {
     /// The key.
     pub key: String,
@@ -187,8 +188,8 @@ impl Consensus {
 
     /// Writes an entry unconditionally, and returns its revision once a majority has it on disk.
     ///
-    /// A key has 1 to 512 bytes, and a value at most 64 KiB. See [`state`](crate::state) for all
-    /// limits.
+    /// A key has 1 to 512 bytes, and a value at most 64 KiB. The store holds up to 65,536 keys, and
+    /// 16 MiB of keys and values.
     ///
     /// # Errors
     ///

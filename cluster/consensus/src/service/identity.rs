@@ -15,7 +15,7 @@ use crate::host::{create_private_directory, sync_directory};
 /// The name of the file. Replacing it switches to another log atomically.
 const FILE: &str = "voter";
 
-/// The content of the identity file. Earlier releases read only `node` and `id`.
+/// The content of the identity file. A file of an earlier release can have only `node` and `id`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Identity {
     pub(crate) node: String,

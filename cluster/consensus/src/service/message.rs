@@ -30,8 +30,7 @@ pub(crate) enum Message {
         call: Call,
         reply: Reply<Result<Served, NotServed>>,
     },
-    /// A call that the voter passes on to a leader which the client cannot reach. Release 8f7e94e
-    /// cannot decode this message.
+    /// A call that the voter passes on to a leader which the client cannot reach.
     Relay {
         leader: String,
         call: Call,

@@ -96,12 +96,6 @@ impl RecoverError {
     pub fn is_usage_error(&self) -> bool {
         matches!(self, Self::Runs { .. } | Self::Nothing { .. })
     }
-
-    /// The former name of [`is_usage_error`](Self::is_usage_error).
-    #[deprecated(since = "0.1.2", note = "renamed to `is_usage_error`")]
-    pub fn is_of_input(&self) -> bool {
-        self.is_usage_error()
-    }
 }
 
 /// Makes the voter in `dir` the only voter of its store. Use this after the permanent loss of a

@@ -71,13 +71,6 @@ impl Report {
             && self.problems.is_empty()
             && !self.voters.iter().any(is_missing)
     }
-
-    /// The former name of [`is_healthy`](Self::is_healthy).
-    #[deprecated(since = "0.1.2", note = "renamed to `is_healthy`")]
-    #[must_use]
-    pub fn is_well(&self) -> bool {
-        self.is_healthy()
-    }
 }
 
 impl fmt::Display for Report {

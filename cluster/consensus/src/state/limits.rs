@@ -7,21 +7,21 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 /// The longest name of a lease or of its owner, in bytes.
-pub const NAME_MAX: usize = 512;
+pub(crate) const NAME_MAX: usize = 512;
 /// The maximum number of leases that are held at the same time.
-pub const LEASES_MAX: usize = 65_536;
+pub(crate) const LEASES_MAX: usize = 65_536;
 /// The shortest TTL of a lease.
-pub const TTL_MIN: Duration = Duration::from_millis(100);
+pub(crate) const TTL_MIN: Duration = Duration::from_millis(100);
 /// The longest TTL of a lease.
-pub const TTL_MAX: Duration = Duration::from_secs(24 * 60 * 60);
+pub(crate) const TTL_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// The longest key, in bytes.
-pub const KEY_MAX: usize = 512;
+pub(crate) const KEY_MAX: usize = 512;
 /// The longest value, in bytes.
 pub const VALUE_MAX: usize = 64 << 10;
 /// The maximum number of keys.
-pub const ENTRIES_MAX: usize = 65_536;
+pub(crate) const ENTRIES_MAX: usize = 65_536;
 /// The maximum total size of all keys and values, in bytes.
-pub const ITEMS_BYTES_MAX: u64 = 16 << 20;
+pub(crate) const ITEMS_BYTES_MAX: u64 = 16 << 20;
 
 /// A limit that a request would exceed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -25,9 +25,10 @@ use treewarden_base::lease::Token;
 
 pub use self::command::Expected;
 pub(crate) use self::command::{Command, Outcome};
-pub use self::limits::{
-    ENTRIES_MAX, ITEMS_BYTES_MAX, KEY_MAX, LEASES_MAX, Limit, NAME_MAX, TTL_MAX, TTL_MIN, VALUE_MAX,
+pub(crate) use self::limits::{
+    ENTRIES_MAX, ITEMS_BYTES_MAX, KEY_MAX, LEASES_MAX, NAME_MAX, TTL_MAX, TTL_MIN,
 };
+pub use self::limits::{Limit, VALUE_MAX};
 
 /// A lease that is currently held.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

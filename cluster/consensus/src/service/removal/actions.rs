@@ -1,7 +1,6 @@
 //! The actions of the path `nodes`, and the task that carries out a removal.
 //!
-//! `treewarden nodes` polls `progress.json`. Its earlier releases depend on the reply to `progress`,
-//! which is `waiting: TEXT` or `done: TEXT`. A failed removal is an error.
+//! `treewarden nodes` polls `progress.json`. A failed removal is an error.
 
 use std::future::ready;
 use std::sync::{Arc, Weak};
@@ -63,26 +62,20 @@ pub(crate) fn register(consensus: &Consensus) {
         let replaces = "Replaces this node or a dead one permanently. Its voter moves to the new \
                         node, and its replicas and ranges to any running nodes.";
 
-        // `treewarden nodes` polls these actions with the name of the old node. They are hidden
-        // from operators, so they have no description.
-        let polling = |verb, format: fn(Status) -> String| {
-            let weak = weak.clone();
-            Action::new(PATH, verb, "", move |order| {
-                let status = weak
-                    .upgrade()
-                    .and_then(|it| status(&it, order.value.trim()));
-                ready(status.map(format))
-            })
-            .for_programs()
-        };
+        // `treewarden nodes` polls this action with the name of the old node. It is hidden from
+        // operators, so it has no description.
+        let polled = weak.clone();
+        let polling = Action::new(PATH, "progress.json", "", move |order| {
+            let old = order.value.trim();
+            ready(polled.upgrade().and_then(|it| progress(&it, old)))
+        });
 
         // The second argument of `input` is the current value, which these actions do not have.
         Some(vec![
             starting("remove", removes).input("the node's name", ""),
             starting("replace", replaces)
                 .input("the old name, then the new name if it differs", ""),
-            polling("progress", Status::into_text),
-            polling("progress.json", Status::into_json),
+            polling.for_programs(),
         ])
     });
 }
@@ -156,38 +149,21 @@ async fn run(weak: WeakConsensus, removal: Removal, sender: watch::Sender<Progre
     }
 }
 
-/// The progress of a removal that has not failed.
-struct Status {
-    is_done: bool,
-    text: String,
-}
-
-impl Status {
-    fn into_text(self) -> String {
-        let prefix = if self.is_done { "done: " } else { "" };
-        format!("{prefix}{}", self.text)
-    }
-
-    fn into_json(self) -> String {
-        serde_json::json!({ "is_done": self.is_done, "text": self.text }).to_string()
-    }
-}
-
-fn status(consensus: &Consensus, old: &str) -> Result<Status, Failure> {
+/// Returns the progress of the removal of `old` as JSON.
+fn progress(consensus: &Consensus, old: &str) -> Result<String, Failure> {
     let latest = consensus.inner.removals.latest.locked();
-    let run = latest.as_ref().filter(|run| run.old == old);
-    match run.map(|run| run.progress.borrow().clone()) {
-        Some(Progress::Waiting(text)) => Ok(Status {
-            is_done: false,
-            text: format!("waiting: {text}"),
-        }),
-        Some(Progress::Done(text)) => Ok(Status {
-            is_done: true,
-            text,
-        }),
-        Some(Progress::Failed(why)) => Err(Failure::msg(format!("the removal has stopped: {why}"))),
-        None => Err(Failure::msg(
+    let Some(run) = latest.as_ref().filter(|run| run.old == old) else {
+        return Err(Failure::msg(
             "the node has restarted or has started another removal; repeat the command",
-        )),
-    }
+        ));
+    };
+
+    let (is_done, text) = match run.progress.borrow().clone() {
+        Progress::Waiting(text) => (false, format!("waiting: {text}")),
+        Progress::Done(text) => (true, text),
+        Progress::Failed(why) => {
+            return Err(Failure::msg(format!("the removal has stopped: {why}")));
+        }
+    };
+    Ok(serde_json::json!({ "is_done": is_done, "text": text }).to_string())
 }
