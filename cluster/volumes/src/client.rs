@@ -4,10 +4,8 @@
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_base::join::try_join_all;
 use treewarden_cluster::remote::RemoteRef;
 
-use crate::files::state::{Command, SharedCommand};
 use crate::message::{Call, Message, NotServed, Served};
 use crate::shared::Shared;
 
@@ -179,19 +177,10 @@ impl Shared {
             self.suspects.remove(node);
         }
 
-        let sending = async {
-            match call {
-                // The node may run an earlier release, which accepts only single writes.
-                Call::Writes(commands) if !self.accepts_batches(node, &remote).await => {
-                    write_each(commands, |call| send(&remote, volume, call)).await
-                }
-                _ => send(&remote, volume, call.clone()).await,
-            }
-        };
         let is_read = matches!(call, Call::Read { .. });
         let served = tokio::select! {
             biased;
-            served = sending => served,
+            served = send(&remote, volume, call.clone()) => served,
             // A paused or cut off node sends no error, so the call would wait for its whole
             // timeout.
             refusal = self.until_replaced(node, volume, is_read, elected) => {
@@ -208,26 +197,8 @@ impl Shared {
             }
         })
     }
-
-    /// Returns whether a node is known to accept [`Call::Writes`]. Each boot of a node is asked
-    /// once, because the next boot may run an earlier release.
-    async fn accepts_batches(&self, node: &str, remote: &RemoteRef<Message>) -> bool {
-        if let Some((boot, accepts)) = self.accepts_batches.get(node).as_deref()
-            && boot == remote.node()
-        {
-            return *accepts;
-        }
-        let greeted = remote.ask(|reply| Message::Greet { reply });
-        let Ok(greeting) = greeted.timeout(GREET_MAX).await else {
-            return false;
-        };
-        let known = (remote.node().clone(), greeting.accepts_batches);
-        self.accepts_batches.insert(node.to_owned(), known);
-        greeting.accepts_batches
-    }
 }
 
-#[derive(Debug, PartialEq, Eq)]
 enum SendError {
     Refused(NotServed),
     /// The node did not respond.
@@ -243,58 +214,5 @@ async fn send(remote: &RemoteRef<Message>, volume: u16, call: Call) -> Result<Se
     match ask.timeout(ATTEMPT_MAX).await {
         Ok(served) => served.map_err(SendError::Refused),
         Err(error) => Err(SendError::Silent(error.to_string())),
-    }
-}
-
-/// Sends a batch as concurrent single writes, which every release accepts.
-async fn write_each<F: Future<Output = Result<Served, SendError>> + Send>(
-    commands: &[SharedCommand],
-    send: impl Fn(Call) -> F,
-) -> Result<Served, SendError> {
-    let mut writes = Vec::new();
-    for command in commands {
-        writes.push(send(Call::Write(Command::clone(&command.0))));
-    }
-    let written = try_join_all(writes).await?.into_iter();
-    let written = written.map(|served| match served {
-        Served::Written { outcome, seen } => Ok((outcome, seen)),
-        other => Err(SendError::Refused(NotServed::Unknown {
-            why: format!("unexpected response: {other:?}"),
-        })),
-    });
-    written.collect::<Result<_, _>>().map(Served::AllWritten)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::files::state::Outcome;
-
-    #[tokio::test]
-    async fn an_earlier_release_gets_a_batch_as_single_writes() {
-        let write = |epoch| {
-            let command = Command::Write {
-                folder: format!("orders/{epoch}").into(),
-                epoch,
-                number: 1,
-                changes: Vec::new(),
-            };
-            SharedCommand(command.into())
-        };
-        let elsewhere = || SendError::Refused(NotServed::Elsewhere { leader: None });
-        let released = |call| async move {
-            let (outcome, seen) = match call {
-                Call::Write(Command::Write { epoch: 1, .. }) => (Outcome::Fenced { epoch: 2 }, 5),
-                Call::Write(Command::Write { epoch: 2, .. }) => (Outcome::Written, 6),
-                Call::Write(_) => return Err(elsewhere()),
-                other => panic!("an earlier release cannot decode {other:?}"),
-            };
-            Ok(Served::Written { outcome, seen })
-        };
-        let expected = vec![(Outcome::Fenced { epoch: 2 }, 5), (Outcome::Written, 6)];
-        let served = write_each(&[1, 2].map(write), released).await;
-        assert_eq!(served, Ok(Served::AllWritten(expected)));
-        let served = write_each(&[2, 3].map(write), released).await;
-        assert_eq!(served, Err(elsewhere()));
     }
 }

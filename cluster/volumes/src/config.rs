@@ -51,13 +51,6 @@ impl VolumesConfig {
         self
     }
 
-    /// The former name of [`replicas`](Self::replicas).
-    #[deprecated(since = "0.1.2", note = "renamed to `replicas`")]
-    #[must_use]
-    pub fn copies(self, copies: usize) -> Self {
-        self.replicas(copies)
-    }
-
     /// Sets the number of volumes over which the folders are spread. The minimum is 1. It cannot be
     /// changed later.
     ///
@@ -88,13 +81,6 @@ impl VolumesConfig {
     pub fn transfer_rate(mut self, bytes_per_second: u64) -> Self {
         self.rate = bytes_per_second.max(1);
         self
-    }
-
-    /// The former name of [`transfer_rate`](Self::transfer_rate).
-    #[deprecated(since = "0.1.2", note = "renamed to `transfer_rate`")]
-    #[must_use]
-    pub fn rate(self, bytes_per_second: u64) -> Self {
-        self.transfer_rate(bytes_per_second)
     }
 
     /// Sets how many bytes per second the background scrub reads on each node.

@@ -2,7 +2,6 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use treewarden_cluster::Node;
@@ -62,15 +61,6 @@ impl Volumes {
         VolumeStorage::new(self.shared.clone(), folder.into())
     }
 
-    /// Lets the leaders on this node store each batch of writes as one Raft entry, which takes less
-    /// CPU than one entry for each write. Call it on every node, after each start.
-    ///
-    /// Releases up to 0.1.2 can neither replicate nor open such a log. Call it only when no node
-    /// runs one of them, and a rollback is no longer needed.
-    pub fn use_batched_entries(&self) {
-        self.shared.batches_entries.store(true, Ordering::Relaxed);
-    }
-
     /// Returns the names of the nodes that have a replica of a folder, as far as they are known.
     #[doc(hidden)]
     pub fn nodes_of(&self, folder: &str) -> Vec<String> {
@@ -105,7 +95,7 @@ impl Volumes {
     ///
     /// # Errors
     ///
-    /// Fails if a node is not reachable, does not run the volumes of this release, or takes longer
+    /// Fails if a node is not reachable, does not run these volumes, or takes longer
     /// than `timeout`. It also fails while a replica is not open, or while a node keeps old
     /// replicas in a `damaged-N` directory. A retry is safe.
     pub async fn purge(&self, timeout: Duration) -> Result<(), Failure> {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
 use treewarden_consensus::raft::Command as _;
 use treewarden_runtime::Reply;
@@ -51,15 +51,8 @@ pub(crate) struct Greeting {
     pub(crate) standing: Standing,
     /// The volumes that this node leads with a responding majority.
     pub(crate) leads: BTreeSet<u16>,
-    /// Whether this node decodes [`Call::Writes`]. Earlier releases neither send nor read this
-    /// field.
-    #[serde(deserialize_with = "false_if_absent")]
+    /// Always `true`. The protocol has a node announce that it decodes [`Call::Writes`].
     pub(crate) accepts_batches: bool,
-}
-
-/// Reads a trailing field. The encoding has no field tags, so its absence is an early end.
-fn false_if_absent<'de, D: Deserializer<'de>>(bytes: D) -> Result<bool, D::Error> {
-    Ok(bool::deserialize(bytes).unwrap_or(false))
 }
 
 /// A client's request. Any replica that is recent enough serves a read. All other calls need the
@@ -84,8 +77,7 @@ pub(crate) enum Call {
         folder: String,
         floor: u64,
     },
-    /// Commits the writes of several folders together. Each has its own outcome. It is sent only to
-    /// a node that [accepts it](Greeting::accepts_batches).
+    /// Commits the writes of several folders together. Each has its own outcome.
     Writes(Vec<SharedCommand>),
 }
 
@@ -196,23 +188,23 @@ mod tests {
     #[test]
     fn sorted_maps_have_the_encoding_of_standard_maps() {
         let entries = [(300_u16, 1_u64), (2, 70_000), (9, 0)];
-        let released = postcard::to_vec(&BTreeMap::from(entries)).unwrap();
+        let standard = postcard::to_vec(&BTreeMap::from(entries)).unwrap();
         let sorted = BTreeMap::from(entries);
-        assert_eq!(postcard::to_vec(&sorted).unwrap(), released);
-        assert_eq!(postcard::from_bytes(&released), Ok(sorted));
+        assert_eq!(postcard::to_vec(&sorted).unwrap(), standard);
+        assert_eq!(postcard::from_bytes(&standard), Ok(sorted));
     }
 
     #[test]
-    fn a_greeting_is_compatible_with_earlier_releases() {
-        type Released = (u64, String, Standing, BTreeSet<u16>);
-        let released: Released = (7, "x".into(), Standing::Active, [3].into());
-        let bytes = postcard::to_vec(&released).unwrap();
-        let (mut greeting, _) = take_from_bytes::<Greeting>(&bytes).unwrap();
-        assert!(!greeting.accepts_batches);
-
-        greeting.accepts_batches = true;
-        let bytes = postcard::to_vec(&greeting).unwrap();
-        assert_eq!(take_from_bytes::<Released>(&bytes).unwrap().0, released);
+    fn a_greeting_has_fixed_bytes() {
+        let greeting = Greeting {
+            id: 7,
+            zone: "x".into(),
+            standing: Standing::Active,
+            leads: [3].into(),
+            accepts_batches: true,
+        };
+        let bytes = [7, 1, b'x', 0, 1, 3, 1];
+        assert_eq!(postcard::to_vec(&greeting).unwrap(), bytes);
         assert_eq!(take_from_bytes::<Greeting>(&bytes).unwrap().0, greeting);
     }
 }

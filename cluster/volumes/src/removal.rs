@@ -9,7 +9,7 @@ use crate::shared::Shared;
 use crate::table::{self, Assignment};
 
 pub(crate) async fn inspect(shared: Arc<Shared>, removal: Removal) -> Remaining {
-    let (nodes, _) = crate::service::candidates(shared.clone()).await;
+    let nodes = crate::service::candidates(shared.clone()).await;
     let config = &shared.config;
     // The local copy of the table may be behind, or empty.
     let entries = config.consensus.list(&table::prefix(&config.name)).await;

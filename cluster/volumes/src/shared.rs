@@ -41,10 +41,6 @@ pub(crate) struct Shared {
     leaders: DashMap<u16, String>,
     /// The nodes whose last call got no response.
     pub(crate) suspects: DashSet<String>,
-    /// Whether each node accepts batches of writes, with the boot that has said so.
-    pub(crate) accepts_batches: DashMap<String, (NodeId, bool)>,
-    /// See [`Volumes::use_batched_entries`](crate::Volumes::use_batched_entries).
-    pub(crate) batches_entries: Arc<AtomicBool>,
     /// The error with which the child last ended, until it runs again.
     pub(crate) failure: Mutex<Option<String>>,
     pub(crate) totals: Totals,
@@ -79,8 +75,6 @@ impl Shared {
             target: format!("treewarden/volumes/{}", config.name),
             config,
             committer: Committer::default(),
-            accepts_batches: DashMap::new(),
-            batches_entries: Arc::default(),
             handle: Handle::current(),
             table: watch::Sender::default(),
             local: Mutex::default(),

@@ -10,18 +10,8 @@ use treewarden_runtime::wire::codec;
 const VERSION: u32 = 2;
 /// The number of volumes in a new set, unless it is configured.
 pub(crate) const DEFAULT_VOLUMES: u16 = 3;
-/// The default of earlier releases, which did not record the number.
+/// The default of release 0.1.1, whose sets do not record the number.
 const UNRECORDED_VOLUMES: u16 = 16;
-
-/// The recorded number of volumes in a set.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Count {
-    pub(crate) volumes: u16,
-    /// Whether the configuration has the same number. If not, an earlier release would assume its
-    /// own default and look for folders in the wrong volumes. Such an assignment is written in
-    /// format 2, which that release rejects.
-    pub(crate) is_configured: bool,
-}
 
 /// The assignments by volume, with their revisions.
 pub(crate) type Table = BTreeMap<u16, (Assignment, u64)>;
@@ -31,27 +21,17 @@ pub(crate) type Table = BTreeMap<u16, (Assignment, u64)>;
 pub(crate) fn volumes(configured: Option<u16>, table: &Table) -> Option<u16> {
     configured.or_else(|| {
         let count = table.get(&0)?.0.count;
-        Some(count.map_or(UNRECORDED_VOLUMES, |count| count.volumes))
+        Some(count.unwrap_or(UNRECORDED_VOLUMES))
     })
 }
 
-/// Returns the count that all assignments should have. A set that an earlier release has created,
-/// or whose first nodes include one, has none.
-pub(crate) fn count_to_record(
-    configured: Option<u16>,
-    table: &Table,
-    has_old_nodes: bool,
-) -> Option<Count> {
-    if let Some((first, _)) = table.get(&0) {
-        return first.count.map(|count| Count {
-            is_configured: count.is_configured || configured.is_some(),
-            ..count
-        });
+/// Returns the number of volumes that each assignment records. A set that was created without that
+/// record never gets one.
+pub(crate) fn count_to_record(configured: Option<u16>, table: &Table) -> Option<u16> {
+    if table.is_empty() {
+        return Some(configured.unwrap_or(DEFAULT_VOLUMES));
     }
-    (table.is_empty() && !has_old_nodes).then(|| Count {
-        volumes: configured.unwrap_or(DEFAULT_VOLUMES),
-        is_configured: configured.is_some(),
-    })
+    table.get(&0)?.0.count
 }
 
 /// The replicas of a volume, as node names by replica ID. Stored: add new fields at the end.
@@ -63,9 +43,10 @@ pub(crate) struct Assignment {
     /// The previous replicas, which keep running until their replacements have all data.
     pub(crate) leaving: BTreeMap<u64, String>,
     pub(crate) stage: Stage,
-    /// It follows the other fields, where earlier releases ignore it.
+    /// The number of volumes in the set. It is stored after the other fields: always in format 2,
+    /// and optionally in format 1.
     #[serde(skip)]
-    pub(crate) count: Option<Count>,
+    pub(crate) count: Option<u16>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,17 +87,14 @@ impl Assignment {
     pub(crate) fn encode(&self) -> Vec<u8> {
         let encoded = match self.count {
             None => postcard::to_vec(&(1_u32, self)),
-            Some(count) => {
-                let version: u32 = if count.is_configured { 1 } else { 2 };
-                postcard::to_vec(&(version, self, count.volumes))
-            }
+            Some(count) => postcard::to_vec(&(VERSION, self, count)),
         };
         encoded.expect("it can be written")
     }
 
     /// Rejects a configured number of volumes that differs from the recorded one.
     pub(crate) fn check_count(&self, configured: Option<u16>) -> Result<(), TableError> {
-        match (configured, self.count.map(|count| count.volumes)) {
+        match (configured, self.count) {
             (Some(configured), Some(recorded)) if configured != recorded => {
                 Err(TableError::OtherCount {
                     configured,
@@ -138,10 +116,7 @@ impl Assignment {
             return Ok(assignment);
         }
         let volumes: NonZeroU16 = postcard::from_bytes(rest).map_err(unreadable)?;
-        let count = Some(Count {
-            volumes: volumes.get(),
-            is_configured: version < 2,
-        });
+        let count = Some(volumes.get());
         Ok(Self {
             count,
             ..assignment
@@ -224,7 +199,7 @@ mod tests {
         assert_eq!(fate(None, 7, 1), Fate::Unknown);
     }
 
-    fn table_with(count: Option<Count>) -> Table {
+    fn table_with(count: Option<u16>) -> Table {
         let first = Assignment {
             group: 7,
             replicas: BTreeMap::new(),
@@ -238,17 +213,19 @@ mod tests {
     #[test]
     fn a_set_of_an_earlier_release_keeps_its_number_of_volumes() {
         assert_eq!(volumes(None, &Table::new()), None);
-        let released = table_with(count_to_record(None, &Table::new(), true));
-        assert_eq!(released[&0].0.encode(), [1, 7, 0, 0, 2]);
-        assert_eq!(volumes(None, &released), Some(16));
-        assert_eq!(volumes(Some(4), &released), Some(4));
-        assert_eq!(count_to_record(None, &released, false), None);
+        let unrecorded = table_with(None);
+        assert_eq!(unrecorded[&0].0.encode(), [1, 7, 0, 0, 2]);
+        assert_eq!(volumes(None, &unrecorded), Some(16));
+        assert_eq!(volumes(Some(4), &unrecorded), Some(4));
+        assert_eq!(count_to_record(None, &unrecorded), None);
     }
 
     #[test]
-    fn earlier_releases_accept_a_new_set_only_once_its_number_is_configured() {
-        let new = table_with(count_to_record(None, &Table::new(), false));
+    fn a_new_set_records_its_number_of_volumes_and_rejects_another() {
+        assert_eq!(count_to_record(Some(5), &Table::new()), Some(5));
+        let new = table_with(count_to_record(None, &Table::new()));
         assert_eq!(volumes(None, &new), Some(3));
+        assert_eq!(count_to_record(None, &new), Some(3));
         assert_eq!(new[&0].0.encode(), [2, 7, 0, 0, 2, 3]);
         assert!(Assignment::decode(&[2, 7, 0, 0, 2]).is_err());
         assert!(Assignment::decode(&[2, 7, 0, 0, 2, 0]).is_err());
@@ -256,12 +233,8 @@ mod tests {
         let error = new[&0].0.check_count(Some(16)).unwrap_err().to_string();
         assert!(error.contains("volumes(3)"), "{error}");
 
-        let configured = table_with(count_to_record(Some(3), &new, false));
-        assert_eq!(configured[&0].0.encode(), [1, 7, 0, 0, 2, 3]);
-        // Nodes without that configuration keep the number and the format.
-        assert_eq!(volumes(None, &configured), Some(3));
-        let kept = count_to_record(None, &configured, false);
-        assert_eq!(kept, configured[&0].0.count);
+        // Releases up to 0.1.7 stored a configured number in format 1.
+        assert_eq!(Assignment::decode(&[1, 7, 0, 0, 2, 3]).unwrap(), new[&0].0);
     }
 
     #[test]
@@ -273,7 +246,7 @@ mod tests {
             leaving: BTreeMap::from([(2, "b".into())]),
             stage: Stage::Changing,
         };
-        // Released nodes write these bytes, so every later version must read them.
+        // Stored assignments have these bytes, so every later version must read them.
         let written = [1, 7, 1, 1, 1, b'a', 1, 2, 1, b'b', 1];
         assert_eq!(assignment.encode(), written);
         assert_eq!(Assignment::decode(&written).as_ref(), Ok(&assignment));

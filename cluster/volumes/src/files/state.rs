@@ -35,7 +35,6 @@ pub(crate) enum Command {
         changes: Vec<Change>,
     },
     /// Applies commands in order, each with its own outcome. Only a leader creates a batch.
-    /// Releases up to 0.1.2 cannot read it.
     Batch(Vec<SharedCommand>),
 }
 

@@ -53,11 +53,6 @@ impl Tally {
         let equal = self.votes.iter().filter(|vote| **vote == bytes).count();
         (is_verified || 2 * equal > self.replicas).then_some(bytes)
     }
-
-    /// Returns whether two replicas have offered different bytes.
-    pub(crate) fn is_disputed(&self) -> bool {
-        self.votes.windows(2).any(|pair| pair[0] != pair[1])
-    }
 }
 
 #[cfg(test)]
@@ -87,9 +82,7 @@ mod tests {
     fn without_any_checksum_a_majority_decides() {
         let mut tally = tally(Check::Unconfirmed);
         assert_eq!(tally.add(Offer::Unconfirmed(bytes("evil"))), None);
-        assert!(!tally.is_disputed());
         assert_eq!(tally.add(Offer::Unconfirmed(bytes("good"))), None);
-        assert!(tally.is_disputed());
         let chosen = tally.add(Offer::Unconfirmed(bytes("good")));
         assert_eq!(chosen, Some(bytes("good")));
     }

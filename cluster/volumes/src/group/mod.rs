@@ -89,8 +89,6 @@ pub(crate) struct Environment<R: AsyncRuntime> {
     /// The transfer rate to a new replica, in bytes per second.
     pub(crate) rate: u64,
     pub(crate) bounds: LogBounds,
-    /// Whether a leader may write [`Command::Batch`].
-    pub(crate) batches_entries: Arc<AtomicBool>,
     pub(crate) build: Build<R>,
     pub(crate) pool: Pool,
     /// Periodic work starts at multiples of its period after this time, so that all replicas of a
@@ -118,7 +116,6 @@ struct Parts<R: AsyncRuntime> {
     incoming: tokio::sync::Mutex<Option<Incoming>>,
     changing: tokio::sync::Mutex<()>,
     bounds: LogBounds,
-    batches_entries: Arc<AtomicBool>,
 }
 
 /// Why a replica was not opened.
@@ -202,7 +199,6 @@ impl<R: AsyncRuntime> Replica<R> {
             timing,
             rate,
             bounds,
-            batches_entries,
             build,
             pool,
             origin,
@@ -271,7 +267,6 @@ impl<R: AsyncRuntime> Replica<R> {
             incoming: tokio::sync::Mutex::default(),
             changing: tokio::sync::Mutex::default(),
             bounds,
-            batches_entries,
         });
 
         // The tasks hold weak references, so they stop when the replica is dropped.

@@ -11,7 +11,7 @@ use treewarden_consensus::engine::{PeerError, Peers, VoterId};
 use treewarden_consensus::raft::{self, Request, Response, Snapshot, Transport, Vote};
 use treewarden_runtime::wire::codec;
 
-use super::wire::{self, Call, Envelope, Reply};
+use super::wire::{Call, Envelope, Reply};
 use crate::group::record::Checkpoint;
 use crate::group::repair::Repairer;
 
@@ -82,11 +82,8 @@ impl<R: AsyncRuntime> Transport for Network<R> {
 
     fn is_fit_to_lead(&self, member: u64, timeout: Duration) -> BoxFuture<'_, bool> {
         Box::pin(async move {
-            match self.files.links.call(member, &Call::IsFit, timeout).await {
-                Ok(reply) => reply == Reply::IsFit(true),
-                Err(PeerError::Unreachable(why)) => wire::is_from_earlier_version(&why),
-                Err(_) => false,
-            }
+            let reply = self.files.links.call(member, &Call::IsFit, timeout).await;
+            matches!(reply, Ok(Reply::IsFit(true)))
         })
     }
 }

@@ -3,8 +3,8 @@
 //! Events before the last [`Record::Checkpoint`] are deleted, except for entries that other
 //! replicas may still need. A checkpoint therefore holds all state that is not in later events.
 //!
-//! Checksums follow the encoded [`Record`] in the same event, as a [`Trailer`]. Versions without
-//! checksums ignore these trailing bytes, so they can still open the log after a rollback.
+//! Checksums follow the encoded [`Record`] in the same event, as a [`Trailer`]. A log that release
+//! 0.1.1 wrote has no trailers.
 
 use std::collections::VecDeque;
 use std::mem::take;

@@ -11,11 +11,10 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use openraft::AsyncRuntime;
-use treewarden_consensus::engine::PeerError;
 
 use super::machine::Machine;
 use super::network::Links;
-use super::wire::{self, Call, Fetch, Reply};
+use super::wire::{Call, Fetch, Reply};
 use crate::files::checksums::BLOCK;
 use crate::files::disk::{Disk, Suspect};
 use crate::files::local::Accept;
@@ -45,9 +44,6 @@ pub(crate) enum RepairError {
          other replica has supplied it; start the nodes that have the other replicas"
     )]
     NoSource { file: u64, offset: u64 },
-    /// The block has no checksum, and the other replicas run a version that cannot confirm it.
-    #[error("the other replicas run a version without checksums")]
-    OldPeers,
     #[error("failed to repair a block of this replica: {0}")]
     Disk(String),
 }
@@ -65,23 +61,18 @@ impl Repairer {
         id: u64,
         range: Range<u64>,
     ) -> Result<Option<Vec<u8>>, RepairError> {
-        let mut accept = Accept::Verified;
         loop {
             let Some(file) = self.machine.lock().await.disk.range(id, range.clone()) else {
                 return Ok(None);
             };
-            let read = self.machine.blocking::<R, _, _>(move || file.read(accept));
+            let read = self
+                .machine
+                .blocking::<R, _, _>(move || file.read(Accept::Verified));
             let offset = match read.await.map_err(disk_error)? {
                 Ok(bytes) => return Ok(Some(bytes)),
                 Err(offset) => offset,
             };
-            match self.restore::<R>((id, offset)).await {
-                // During a rolling upgrade, data of the old version is read as that version did.
-                Err(RepairError::OldPeers) if accept == Accept::Verified => {
-                    accept = Accept::Unconfirmed;
-                }
-                restored => restored?,
-            }
+            self.restore::<R>((id, offset)).await?;
         }
     }
 
@@ -128,25 +119,15 @@ impl Repairer {
             replies.push(self.links.call(voter, &call, FETCH_MAX));
         }
 
-        let mut has_old_peer = false;
+        // After an error, the remaining replicas may still supply the block.
         while let Some(reply) = replies.next().await {
-            match reply {
-                Ok(Reply::Offer(offer)) => {
-                    if let Some(bytes) = tally.add(offer) {
-                        return Ok(bytes.to_vec());
-                    }
-                }
-                // A version without checksums refuses the request, which arrives as this error.
-                Err(PeerError::Unreachable(why)) => has_old_peer |= wire::is_from_version_1(&why),
-                // The remaining replicas may still supply the block.
-                _ => {}
+            if let Ok(Reply::Offer(offer)) = reply
+                && let Some(bytes) = tally.add(offer)
+            {
+                return Ok(bytes.to_vec());
             }
         }
 
-        // After `OldPeers`, a read falls back to the local bytes, so they must be undisputed.
-        if has_old_peer && suspect.own.is_some() && !tally.is_disputed() {
-            return Err(RepairError::OldPeers);
-        }
         let file = suspect.id;
         let offset = suspect.block.start;
         Err(RepairError::NoSource { file, offset })

@@ -1,6 +1,5 @@
 //! Serves the calls of stores.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
@@ -61,18 +60,13 @@ impl<R: AsyncRuntime> Replica<R> {
         }
     }
 
-    /// Commits commands together. They share log entries, unless earlier releases must be able to
-    /// read the log.
+    /// Commits commands together. Small ones share log entries.
     pub(super) async fn write_all(
         &self,
         commands: Vec<SharedCommand>,
     ) -> Result<Vec<(Outcome, u64)>, ReplicaError> {
         let mut written = Vec::with_capacity(commands.len());
-        let entries = if self.0.batches_entries.load(Ordering::Relaxed) {
-            Command::batches(commands)
-        } else {
-            commands.into_iter().map(|command| command.0).collect()
-        };
+        let entries = Command::batches(commands);
         for (outcome, at) in self.0.group.write_all(entries).await? {
             let seen = at.index + 1;
             match outcome {

@@ -56,7 +56,7 @@ pub(crate) enum Call {
 }
 
 impl Call {
-    /// Returns the oldest format that has this request, so that older replicas accept the others.
+    /// Returns the format that the envelope states, which is the lowest one that has this request.
     pub(crate) fn version(&self) -> u32 {
         let is_batch = |entry: &Entry<Command>| match &entry.content {
             Content::Command(command) => matches!(**command, Command::Batch(_)),
@@ -98,16 +98,6 @@ pub(crate) enum Reply {
     IsFit(bool),
 }
 
-/// Returns whether a refusal is the one with which a replica of format 1 rejects newer requests.
-pub(crate) fn is_from_version_1(refusal: &str) -> bool {
-    refusal.ends_with("and this copy reads up to 1")
-}
-
-/// Returns whether a refusal is one with which any earlier release rejects newer requests.
-pub(crate) fn is_from_earlier_version(refusal: &str) -> bool {
-    refusal.contains("the request has format")
-}
-
 treewarden_consensus::impl_raft_conversions!(Call, Reply);
 
 pub(crate) fn read_call(bytes: &[u8]) -> Result<(Envelope, &[u8]), String> {
@@ -130,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requests_and_replies_have_the_bytes_of_earlier_releases() {
+    fn requests_and_replies_have_fixed_bytes() {
         let vote = Vote {
             term: 5,
             candidate: 6,

@@ -1,6 +1,5 @@
 //! Runs the planner while this node holds its lease, and collects the candidates for it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -52,7 +51,7 @@ pub(super) async fn plan(shared: Arc<Shared>) {
         let planning = async {
             loop {
                 sleep(POLL).await;
-                let (mut nodes, has_old_nodes) = candidates(shared.clone()).await;
+                let mut nodes = candidates(shared.clone()).await;
                 // A node with a faulty disk counts as silent, so a spare node replaces it in time.
                 let disks = triage.poll(&config.consensus);
                 nodes.retain(|candidate| !disks.evacuates(&candidate.node));
@@ -60,24 +59,13 @@ pub(super) async fn plan(shared: Arc<Shared>) {
                 let known = shared.table.borrow().clone();
                 // Until the number is known, only volume 0 is created, which records it.
                 planner.volumes = table::volumes(config.volumes, &known).unwrap_or(1);
-                // Every assignment also records the number of volumes, unless the set began with
-                // nodes of an earlier release.
-                let count = table::count_to_record(config.volumes, &known, has_old_nodes);
+                let count = table::count_to_record(config.volumes, &known);
                 let table = known
                     .iter()
                     .map(|(volume, (known, _))| (*volume, known.clone()));
                 let table = table.collect();
                 // The closure creates the ID of a new Raft group.
                 let changes = planner.plan(begun.elapsed(), &nodes, &table, || fresh_seed() | 1);
-
-                // An assignment that is otherwise unchanged is rewritten if its count is outdated.
-                // That happens when the number is configured after the set was created. The count
-                // selects the format of each assignment, and an earlier release rejects the table
-                // as long as any assignment has the format for an unconfigured number.
-                let mut changes = BTreeMap::from_iter(changes);
-                for (volume, (known, _)) in known.iter().filter(|(_, one)| one.0.count != count) {
-                    changes.entry(*volume).or_insert_with(|| known.clone());
-                }
 
                 // Each write names the revision that the plan was based on, so a stale plan fails.
                 for (volume, next) in changes {
@@ -116,8 +104,8 @@ async fn greet(shared: Arc<Shared>, node: NodeId) -> (String, Option<Greeting>) 
     (node.name.to_string(), ask.timeout(ANSWER_MAX).await.ok())
 }
 
-/// Returns the nodes that respond, including this one, and whether any runs an earlier release.
-pub(crate) async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
+/// Returns the nodes that respond, including this one.
+pub(crate) async fn candidates(shared: Arc<Shared>) -> Vec<Candidate> {
     let me = shared.node.id();
     let mut asked = Vec::new();
     for peer in shared.peers() {
@@ -125,8 +113,6 @@ pub(crate) async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
     }
     let mut heard = join_all(asked).await;
     heard.push((me.name.to_string(), shared.greeting()));
-    let mut greetings = heard.iter().filter_map(|(_, greeting)| greeting.as_ref());
-    let has_old_nodes = greetings.any(|greeting| !greeting.accepts_batches);
     let candidate = |(node, greeting): (String, Option<Greeting>)| {
         let greeting = greeting?;
         Some(Candidate {
@@ -137,6 +123,5 @@ pub(crate) async fn candidates(shared: Arc<Shared>) -> (Vec<Candidate>, bool) {
             leads: greeting.leads,
         })
     };
-    let candidates = heard.into_iter().filter_map(candidate);
-    (candidates.collect(), has_old_nodes)
+    heard.into_iter().filter_map(candidate).collect()
 }

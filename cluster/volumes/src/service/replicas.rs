@@ -218,7 +218,6 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
             timing: shared.config.timing,
             rate: shared.config.rate,
             bounds: LOG_BOUNDS,
-            batches_entries: shared.batches_entries.clone(),
             build: raft::build_on_tokio,
             pool: local.pool.clone(),
             origin: local.origin,

@@ -72,10 +72,8 @@ impl Part {
             let config = test_node::config(name).metadata(metadata).seeds(seeds);
             let node = Arc::new(Node::start(&system, config).await.unwrap());
             // The heartbeat interval is also the timeout of a request, and a busy machine is slow.
-            let timing = Timing {
-                heartbeat: Duration::from_millis(250),
-                ..Timing::default()
-            };
+            let mut timing = Timing::default();
+            timing.heartbeat = Duration::from_millis(250);
             let config = ConsensusConfig::new(["a", "b", "c"], dir.join("consensus"));
             let consensus = Consensus::new(node.clone(), config.timing(timing)).unwrap();
             let config = VolumesConfig::new("test", &consensus, dir.join("volumes"))

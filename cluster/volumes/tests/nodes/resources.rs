@@ -131,7 +131,7 @@ fn idle_volume_frees_the_space_of_removed_files() {
 }
 
 #[test]
-fn a_new_set_records_its_number_of_volumes_and_can_be_prepared_for_a_rollback() {
+fn a_new_set_records_its_number_of_volumes() {
     let scratch = temp_dir();
     let parts = start_with(&scratch, &["a", "b", "c"], PATIENT);
     let a = &parts[0];
@@ -143,7 +143,7 @@ fn a_new_set_records_its_number_of_volumes_and_can_be_prepared_for_a_rollback() 
             entry.ok().flatten().map(|entry| entry.value[0])
         })
     };
-    for (config, format, events) in [(config.clone(), 2, 0), (config.volumes(3), 1, 1)] {
+    for (config, events) in [(config.clone(), 0), (config.volumes(3), 1)] {
         let volumes = a.run(async { Volumes::new(a.node.clone(), config) });
         // The storage exists before the number is known.
         let storage = volumes.storage("shop");
@@ -151,7 +151,7 @@ fn a_new_set_records_its_number_of_volumes_and_can_be_prepared_for_a_rollback() 
         let store = StoreOptions::new().open_blocking(storage).unwrap();
         append(&store, events, 1);
         store.close_blocking().unwrap();
-        a.sees(|_| formats() == [Some(format), Some(format), Some(format), None]);
+        a.sees(|_| formats() == [Some(2), Some(2), Some(2), None]);
         a.run(tree.shutdown());
     }
 }

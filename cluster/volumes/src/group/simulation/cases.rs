@@ -304,23 +304,9 @@ fn rebuild_of_a_lost_replica_obeys_the_transfer_rate() {
 }
 
 #[test]
-fn a_batch_shares_one_sync_and_each_write_has_its_own_outcome() {
-    write_mixed_batch(false, 3);
-}
-
-#[test]
-fn a_batch_is_one_entry_once_the_format_allows_it() {
-    write_mixed_batch(true, 1);
-}
-
-#[test]
 fn writes_in_batches_count_toward_the_next_checkpoint() {
     simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
-        case.world
-            .lock()
-            .batches_entries
-            .store(true, Ordering::Relaxed);
         let leader = case.replica(case.leader);
         let writes = (0..140).map(|_| SharedCommand(case.command(Vec::new()).into()));
         leader.write_all(writes.collect()).await.unwrap();
@@ -330,17 +316,12 @@ fn writes_in_batches_count_toward_the_next_checkpoint() {
     });
 }
 
-/// Commits a fenced, an invalid and a valid write in one call, and checks their outcomes. `entries`
-/// is the number of Raft entries that the call must take.
-fn write_mixed_batch(batches_entries: bool, entries: u64) {
+#[test]
+fn a_batch_is_one_entry_and_each_write_has_its_own_outcome() {
     use crate::message::{Call, Served};
 
-    simulate(async move {
+    simulate(async {
         let mut case = Case::with_checkpoint(20_000).await;
-        case.world
-            .lock()
-            .batches_entries
-            .store(batches_entries, Ordering::Relaxed);
         let write = |folder: &str, epoch, changes| Command::Write {
             folder: folder.into(),
             epoch,
@@ -384,7 +365,7 @@ fn write_mixed_batch(batches_entries: bool, entries: u64) {
         case.seen = seen;
         case.assert_all_have(FILE, &[1; 20_001]).await;
         assert_eq!(events(&case) - before, 3, "one event on each replica");
-        assert_eq!(seen - applied, entries);
+        assert_eq!(seen - applied, 1, "one Raft entry");
 
         // The stored form of the batch must give the same result.
         case.restart(&case.world.ids()).await;

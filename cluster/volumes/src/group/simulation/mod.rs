@@ -70,9 +70,8 @@ struct Inner {
     logs_set_aside: u64,
     /// Replicas that reported damage although their files were intact.
     false_alarms: Vec<u64>,
-    /// Replicas that refuse newer requests, as the first release does.
-    of_format_1: BTreeSet<u64>,
-    batches_entries: Arc<AtomicBool>,
+    /// Whether clients send batches instead of single writes.
+    sends_batches: bool,
 }
 
 struct Machine {
@@ -101,8 +100,7 @@ impl World {
             blocks_repaired: 0,
             logs_set_aside: 0,
             false_alarms: Vec::new(),
-            of_format_1: BTreeSet::new(),
-            batches_entries: Arc::new(seed.is_multiple_of(2).into()),
+            sends_batches: seed.is_multiple_of(2),
         })));
         for _ in 0..3 {
             let id = world.add();
@@ -185,7 +183,6 @@ impl World {
                 bytes: 16 << 10,
                 kept_behind: 10,
             },
-            batches_entries: self.lock().batches_entries.clone(),
             build: Group::<SimRuntime>::build,
             pool: Pool::inline(),
             origin: openraft::Instant::now(),
@@ -361,8 +358,8 @@ impl World {
                     continue;
                 };
                 // A repeated write is applied once, so it forms a batch with itself.
-                let is_batched = matches!(command, Command::Write { .. })
-                    && self.lock().batches_entries.load(Ordering::Relaxed);
+                let is_batched =
+                    matches!(command, Command::Write { .. }) && self.lock().sends_batches;
                 let copies =
                     vec![SharedCommand(command.clone().into()); 1 + usize::from(is_batched)];
                 let write = async { replica.write_all(copies).await.map(|mut all| all.remove(0)) };
@@ -661,14 +658,7 @@ impl Peers for Network {
                 return;
             };
 
-            let is_too_new = world.lock().of_format_1.contains(&to.0)
-                && wire::read_call(&request).unwrap().0.version > 1;
-            let refusal = "the request has format 2, and this copy reads up to 1";
-            let reply = if is_too_new {
-                raft::encode(&wire::Reply::Refused(refusal.into()))
-            } else {
-                replica.receive(VoterId(me), &request).await
-            };
+            let reply = replica.receive(VoterId(me), &request).await;
 
             world.travel().await;
             if their_life.load(Ordering::Relaxed) && passes(to.0, me) {

@@ -349,17 +349,6 @@ fn two_replicas_that_disagree_without_checksums_wait_for_the_third() {
 }
 
 #[test]
-fn data_without_checksums_is_readable_beside_replicas_of_format_1() {
-    simulate(async {
-        let case = Case::with_checkpoint(LENGTH).await;
-        case.world.lock().of_format_1.extend([2, 3]);
-        case.forget_checksums().await;
-        assert!(case.read(1).await.unwrap() == CONTENT);
-        assert_eq!(case.replica(1).blocks().unconfirmed(), 3);
-    });
-}
-
-#[test]
 fn a_replica_whose_log_lost_acknowledged_entries_does_not_vote() {
     for damage in Damage::ALL {
         simulate(async move {
