@@ -113,13 +113,6 @@ impl ShardingConfig {
         self
     }
 
-    /// The former name of [`delivery_timeout`](Self::delivery_timeout).
-    #[deprecated(since = "0.1.2", note = "renamed to `delivery_timeout`")]
-    #[must_use]
-    pub fn patience(self, patience: Duration) -> Self {
-        self.delivery_timeout(patience)
-    }
-
     /// Sets how many of the 256 ranges can move at a time during a drain or rebalancing. The
     /// default is 32, and the minimum is 1.
     ///

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use treewarden_base::task;
 use treewarden_cluster::membership::{NodeId, NodeName};
 use treewarden_cluster::remote::{RemoteMessage, SharedBytes};
@@ -40,20 +40,18 @@ impl RemoteMessage for Control {
     const VERSION: u32 = 2;
 }
 
-/// The current state of a node. Earlier releases neither send nor read the trailing fields.
+/// The current state of a node. The order of the fields is the wire format.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Status {
     /// `None` if the node has no session, and therefore no ranges.
     pub(crate) member: Option<Member>,
     /// The version of its assignment.
     pub(crate) version: u64,
-    /// See [`Member::refused`].
-    #[serde(deserialize_with = "if_present")]
+    /// See [`Member::refused`]. `None` without a member.
     pub(crate) refused: Option<BTreeSet<Range>>,
-    #[serde(deserialize_with = "if_present")]
+    /// Always `Some`. It is an option in the wire format.
     pub(crate) progress: Option<Progress>,
-    /// See [`Member::primary`].
-    #[serde(deserialize_with = "if_present")]
+    /// See [`Member::primary`]. `None` without a member.
     pub(crate) primary: Option<BTreeSet<Range>>,
 }
 
@@ -69,20 +67,12 @@ pub(crate) struct Progress {
 impl Status {
     pub(crate) fn into_member(self) -> Option<Member> {
         Some(Member {
-            refused: self.refused,
+            refused: self.refused.unwrap_or_default(),
             awaited: self.progress.unwrap_or_default().awaited,
             primary: self.primary.unwrap_or_default(),
             ..self.member?
         })
     }
-}
-
-/// Reads an optional trailing field. The encoding has no field tags, so its absence is an early
-/// end.
-fn if_present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
-    bytes: D,
-) -> Result<Option<T>, D::Error> {
-    Ok(Option::deserialize(bytes).unwrap_or(None))
 }
 
 /// Endpoints that other nodes can reach. Dropping this withdraws and stops them.
@@ -139,30 +129,26 @@ mod tests {
     use crate::table::tests::owner;
 
     #[test]
-    fn a_status_is_compatible_with_earlier_releases() {
-        type Released = (Option<Member>, u64);
-        let member = Member {
-            refused: None,
-            ..Member::active(owner("a", 1))
+    fn a_status_ends_with_the_further_fields_of_its_member() {
+        let member = Member::active(owner("a", 1));
+        let status = Status {
+            member: Some(member.clone()),
+            version: 7,
+            refused: Some([Range(3)].into()),
+            progress: Some(Progress {
+                unreachable: [owner("b", 1).node.name].into(),
+                awaited: [Range(4)].into(),
+            }),
+            primary: Some([Range(5)].into()),
         };
-        let released: Released = (Some(member), 7);
-        let bytes = postcard::to_vec(&released).unwrap();
-        let (mut status, _) = take_from_bytes::<Status>(&bytes).unwrap();
-        assert_eq!(status.version, 7);
-        assert!(status.refused.is_none() && status.progress.is_none());
-        assert_eq!(status.primary.replace(BTreeSet::from([Range(5)])), None);
+        let mut bytes = postcard::to_vec(&Some(member)).unwrap();
+        bytes.extend([7, 1, 1, 3, 1, 1, 1, b'b', 1, 4, 1, 1, 5]);
+        assert_eq!(postcard::to_vec(&status).unwrap(), bytes);
 
-        status.refused = Some(BTreeSet::from([Range(3)]));
-        status.progress = Some(Progress {
-            unreachable: BTreeSet::from([owner("b", 1).node.name]),
-            awaited: BTreeSet::from([Range(4)]),
-        });
-        let bytes = postcard::to_vec(&status).unwrap();
-        assert_eq!(postcard::from_bytes::<Released>(&bytes).unwrap(), released);
         let (read, _) = take_from_bytes::<Status>(&bytes).unwrap();
-        assert_eq!(
-            (read.refused, read.progress, read.primary),
-            (status.refused, status.progress, status.primary)
-        );
+        let member = read.into_member().unwrap();
+        assert_eq!(member.refused, [Range(3)].into());
+        assert_eq!(member.awaited, [Range(4)].into());
+        assert_eq!(member.primary, [Range(5)].into());
     }
 }

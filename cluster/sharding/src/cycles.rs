@@ -2,7 +2,6 @@
 //!
 //! A node sends nothing unless one of its handlers has waited for ten seconds. It then collects
 //! the long waits of all members, and [`WaitScope`] decides whether one of its own asks must fail.
-//! Nodes of earlier releases do not reply, so a cycle through such a node is not found.
 
 use std::sync::Arc;
 use std::time::Duration;

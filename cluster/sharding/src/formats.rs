@@ -11,7 +11,7 @@ use crate::Sharding;
 use crate::authority::{AuthorityError, StoredKey};
 
 /// The prefixes of the levels 2 and 3. No layout starts like one, because the number is too long.
-/// Release 0.1.4 would add its own prefix again if level 3 lacked it.
+/// The prefix of level 3 starts with that of level 2.
 const PREFIXES: &[u8] =
     b"\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x03";
 const PREFIX_BYTES: usize = 11;

@@ -134,8 +134,6 @@ pub use config::{NameError, ShardingConfig};
 pub use handle::Sharding;
 pub use kind::RemoteKey;
 pub use reminders::ShardedReminders;
-#[allow(deprecated, reason = "released programs use this name")]
-pub use report::Whereabouts;
 pub use report::{EntityLocation, KindReport, NodeReport, Report};
 pub use stores::{Leaving, Stores};
-pub use table::{RANGES, Why, range_count, range_of, range_of_shard};
+pub use table::{RANGES, Why, range_count, range_of};

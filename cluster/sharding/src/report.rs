@@ -30,10 +30,6 @@ pub struct EntityLocation {
     pub why: Why,
 }
 
-/// The former name of [`EntityLocation`].
-#[deprecated(since = "0.1.2", note = "renamed to `EntityLocation`")]
-pub type Whereabouts = EntityLocation;
-
 impl EntityLocation {
     fn new(shard: ShardId, place: &Ownership) -> Self {
         Self {

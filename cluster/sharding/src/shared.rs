@@ -175,8 +175,7 @@ impl Shared {
             ..Member::active(owner)
         };
 
-        // `refused` and `primary` belong to the member, but follow at the end of the message,
-        // because earlier releases do not send them.
+        // `refused` and `primary` belong to the member, but the wire format has them at the end.
         // A refusal by any one store counts, so the refusals need no count like `near`.
         let stores = self.catalog.registry.all();
         let refusals = stores.iter().flat_map(Stores::refusals);

@@ -151,9 +151,6 @@ impl Admin {
     /// this call. Its stashed messages become dead letters. Its queued messages wait, and the next
     /// one finds the default state.
     ///
-    /// The first deletion in a store upgrades it to file format 2, which earlier releases refuse to
-    /// open.
-    ///
     /// # Errors
     ///
     /// Fails if the type is not persistent, or if `key` is not one of its keys.

@@ -168,7 +168,7 @@ async fn delete(
     store.transaction().commit().await?;
     let mut transaction = store.transaction();
     for journal in [journal, timers].map(|name| store.journal(name)) {
-        // Without a deletion, the store keeps the format that earlier releases can open.
+        // A journal without events has nothing to delete.
         if journal.last_sequence() > 0 {
             transaction = transaction.delete(&journal, Expected::Any);
         }

@@ -2,7 +2,7 @@
 //!
 //! If two nodes cannot reach each other, neither can serve the other's requests, and either may be
 //! unable to reach storage on the other. Moving their ranges to third nodes solves both problems
-//! if links are not relayed. The moves are ordinary drains, so every release takes part.
+//! if links are not relayed. The moves are ordinary drains.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,7 +17,7 @@ const CONFIRM_AFTER: Duration = Duration::from_secs(4);
 /// Ranges move only if at least one of this many nodes remains to own them.
 const REMAINING_ONE_IN: usize = 3;
 
-/// For each node that reports them, the peers that it cannot reach.
+/// For each node, the peers that it cannot reach.
 pub(crate) type Reports = BTreeMap<NodeName, BTreeSet<NodeName>>;
 
 /// The broken links that a coordinator knows.
@@ -144,7 +144,7 @@ mod tests {
         assert_eq!(
             confirmed("abcde", &["ab"]),
             "ab",
-            "b may be an earlier release"
+            "the report of one end is enough"
         );
         assert_eq!(confirmed("abcde", &["ab", "cb"]), "abc");
         assert_eq!(confirmed("abc", &["ab", "ba"]), "ab");

@@ -144,9 +144,8 @@ impl<'v> Loads<'v> {
         not: Option<&Owner>,
         is_wanted: impl Fn(&Owner) -> bool,
     ) -> Option<Owner> {
-        let view = self.view;
         self.choose(range, not, |member| {
-            is_wanted(&member.owner) && view.finds_store(member, range)
+            is_wanted(&member.owner) && !member.refuses(range)
         })
     }
 
@@ -250,7 +249,7 @@ impl<'v> Loads<'v> {
     pub(super) fn give_if_balanced(&mut self, range: Range, from: &Owner, to: &Owner) -> bool {
         let can_move = self.nodes.contains_key(from)
             && !self.given.contains(&range)
-            && (self.nodes.get(to)).is_some_and(|to| self.view.finds_store(to.member, range));
+            && (self.nodes.get(to)).is_some_and(|to| !to.member.refuses(range));
         if !can_move {
             return false;
         }
@@ -290,7 +289,7 @@ impl<'v> Loads<'v> {
         let weight = |range: &Range| self.weights[range.index()];
         let helps = |range: &Range| {
             empty.fullness(weight(range)) <= full.fullness(-weight(range))
-                && self.view.finds_store(empty.member, *range)
+                && !empty.member.refuses(*range)
         };
         let merit = |range: &Range| {
             let bonus = match self.view.primary(*range) {

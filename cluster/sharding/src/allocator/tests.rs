@@ -537,14 +537,13 @@ impl Cluster {
 fn a_refused_range_returns_to_its_previous_owner_and_stays() {
     let mut cluster = Cluster::new();
     cluster.join("a", "1");
-    cluster.member("a").refused = None;
     cluster.rest();
     cluster.join("b", "1");
     cluster.rest();
     let moved = Range::all()
         .find(|range| cluster.owner_of(*range) == "b")
         .unwrap();
-    cluster.member("b").refused = Some(BTreeSet::from([moved]));
+    cluster.member("b").refused = BTreeSet::from([moved]);
     cluster.rest();
     assert_eq!(cluster.owner_of(moved), "a");
 
@@ -557,14 +556,12 @@ fn a_refused_range_returns_to_its_previous_owner_and_stays() {
 }
 
 #[test]
-fn a_lost_store_is_not_assigned_to_a_node_that_would_start_it_empty() {
+fn a_lost_store_is_assigned_to_a_node_that_reports_the_loss() {
     let mut cluster = Cluster::new();
     cluster.join("a", "1");
     cluster.rest();
     cluster.join("new", "1");
-    cluster.member("new").refused = Some(Range::all().collect());
-    cluster.join("old", "1");
-    cluster.member("old").refused = None;
+    cluster.member("new").refused = Range::all().collect();
     cluster.lose("a");
     cluster.rest();
     assert_eq!(cluster.counts(), BTreeMap::from([("new".into(), RANGES)]));

@@ -33,10 +33,9 @@ pub(crate) struct Member {
     pub(crate) busy: HashMap<Range, f32>,
     /// The ranges whose data is on its own disk, regardless of their owner.
     pub(crate) near: BTreeSet<Range>,
-    /// Ranges whose store it refuses to open. `None` for a node of an earlier release, which would
-    /// start such a range empty. It is sent in a trailing field of the status.
+    /// Ranges whose store it refuses to open. It is sent in a trailing field of the status.
     #[serde(skip)]
-    pub(crate) refused: Option<BTreeSet<Range>>,
+    pub(crate) refused: BTreeSet<Range>,
     /// Ranges for which it waits for a previous owner. It is sent in a trailing field of the
     /// status.
     #[serde(skip)]
@@ -62,7 +61,7 @@ impl Member {
             open: HashMap::default(),
             busy: HashMap::default(),
             near: BTreeSet::new(),
-            refused: Some(BTreeSet::new()),
+            refused: BTreeSet::new(),
             awaited: BTreeSet::new(),
             primary: BTreeSet::new(),
             has_broken_link: false,
@@ -74,9 +73,7 @@ impl Member {
     }
 
     pub(crate) fn refuses(&self, range: Range) -> bool {
-        self.refused
-            .as_ref()
-            .is_some_and(|refused| refused.contains(&range))
+        self.refused.contains(&range)
     }
 
     pub(crate) fn takes_ranges(&self) -> bool {
@@ -109,15 +106,6 @@ impl View {
 
     pub(crate) fn member(&self, owner: &Owner) -> Option<&Member> {
         self.members.get(owner)
-    }
-
-    /// Returns whether `member` is expected to find the store of a range. A node that cannot report
-    /// a missing store is trusted only while no other node reports one.
-    pub(crate) fn finds_store(&self, member: &Member, range: Range) -> bool {
-        match member.refused {
-            Some(_) => !member.refuses(range),
-            None => !self.members().any(|other| other.refuses(range)),
-        }
     }
 
     /// Returns the node through which the writes of a range pass, if exactly one claims that.

@@ -173,7 +173,6 @@ impl Catalog {
                     let ask = peer
                         .ask(Request::WantsRestore)
                         .context(MessageContext::new());
-                    // A node of an earlier release does not reply.
                     matches!(ask.timeout(ASK_TIMEOUT).await, Ok(true)).then_some(member.id.name)
                 });
             return match join_all(asks).await.into_iter().flatten().next() {

@@ -5,7 +5,7 @@
 //! range that never had one.
 //!
 //! With a Raft store, each entry is a key in it. With external leases, every node keeps the entries
-//! in memory and `peers` replicates them. Earlier releases ignore both.
+//! in memory and `peers` replicates them.
 
 mod peers;
 

@@ -75,7 +75,7 @@ impl Catalog {
             let ask = peer.ask(Request::All).context(MessageContext::new());
             let entries = match ask.timeout(SYNC_TIMEOUT).await {
                 Ok(entries) => entries,
-                // It runs an earlier release, or it has just started and knows nothing yet.
+                // It does not run this sharding, or it has just started and knows nothing yet.
                 Err(RemoteAskError::NotOpened(_)) => Vec::new(),
                 Err(_) => return,
             };

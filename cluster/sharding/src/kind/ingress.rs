@@ -322,7 +322,7 @@ impl<K: RemoteKey, M: RemoteMessage> Endpoint<HandoffMsg<K, M>> for Exposure<K, 
         let range = handoff.range;
         let token = handoff.token;
 
-        // A command is only a probe from `probe_released`, which expects its reply to be dropped.
+        // Commands go to the ingress of their range, so one that arrives here is dropped.
         let Ok((mut envelope, _)) = handoff.envelope.into_envelope() else {
             return Offered::Taken;
         };

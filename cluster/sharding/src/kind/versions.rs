@@ -14,15 +14,12 @@ use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeName;
-use treewarden_cluster::remote::{
-    CodecError, Lane, OpenRefusal, RemoteAskError, RemoteMessage, RemoteRef,
-};
+use treewarden_cluster::remote::{CodecError, Lane, RemoteAskError, RemoteMessage, RemoteRef};
 use treewarden_runtime::plumbing::guest;
 use treewarden_runtime::{AskError, Failure, MessageContext, Reply, TellError};
 
-use super::wire::{Command, HandoffMsg, INGRESS_FLAG, IngressMsg};
+use super::wire::IngressMsg;
 use super::{AnyKind, Envelope, RemoteKey, ShardedKind, shape};
-use crate::control::Control;
 use crate::state::NodeState;
 use crate::table::{Owner, Range};
 
@@ -59,8 +56,6 @@ pub(super) enum Relation {
     Compatible(u32),
     /// It has this version, and one of the two excludes the other.
     Excluded(u32),
-    /// It has this other version, and runs a release that accepts only its own.
-    Released(u32),
     OtherType,
     Missing,
 }
@@ -92,12 +87,6 @@ impl Relation {
             Self::OtherType => format!("expects another message type than {name:?}"),
             Self::Compatible(other) => format!("{}; the message is of a newer variant", has(other)),
             Self::Excluded(other) => format!("{}; COMPATIBLE_SINCE separates them", has(other)),
-            Self::Released(other) => {
-                format!(
-                    "{}; its release of Treewarden needs equal versions",
-                    has(other)
-                )
-            }
         }
     }
 }
@@ -171,63 +160,14 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let server = state.node.remote(&owner.node, &server_name(state));
         let server = server.on(Lane::Control);
         let ask = server.ask(|reply| Request::Describe(self.name().into(), reply));
-        match ask.context(MessageContext::new()).timeout(TIMEOUT).await {
-            Ok(other) => Ok(Relation::between(&MessageType::of::<M>(), other.as_ref())),
-            Err(RemoteAskError::NotOpened(_)) => self.probe_released(owner).await,
-            Err(error) => Err(error),
-        }
+        let other = ask.context(MessageContext::new()).timeout(TIMEOUT).await?;
+        Ok(Relation::between(&MessageType::of::<M>(), other.as_ref()))
     }
 
-    /// Infers the relation to a node of release 8f7e94e from how it refuses a channel.
-    ///
-    /// That release has no server that describes its entity types, and opens a channel only for its
-    /// own message type and version.
-    async fn probe_released(&self, owner: &Owner) -> Result<Relation, RemoteAskError> {
-        let state = &self.state;
-        let receiver: RemoteRef<HandoffMsg<K, M>> = self.endpoint(owner, &self.handoff_name());
-        // The receiver drops a command without any effect, so the range and the token do not
-        // matter.
-        let probe = |reply| HandoffMsg {
-            range: Range(0),
-            token: 0,
-            envelope: IngressMsg::Command(Command::Flush {
-                asker: state.name.clone(),
-                reply,
-            }),
-        };
-
-        let ask = receiver.ask(probe).context(MessageContext::new());
-        match ask.timeout(TIMEOUT).await {
-            // `NoReply` shows that the channel was opened, and that the receiver has dropped the
-            // probe.
-            Ok(()) | Err(RemoteAskError::Ask(AskError::NoReply)) => Ok(Relation::Same),
-            Err(RemoteAskError::NotOpened(OpenRefusal::WrongVersion { takes })) => {
-                Ok(Relation::Released(takes & !INGRESS_FLAG))
-            }
-            Err(RemoteAskError::NotOpened(OpenRefusal::WrongType)) => Ok(Relation::OtherType),
-            Err(RemoteAskError::NotOpened(_)) => {
-                // A node whose sharding has stopped may still be closing its ranges. If the
-                // sharding runs now, it lacks the type or has closed them all.
-                let control = state.control(&owner.node);
-                // No assignment has a higher version, so the reply only shows that the sharding
-                // runs.
-                let than = u64::MAX;
-                let ask = control.ask(|reply| Control::Newer { than, reply });
-                ask.context(MessageContext::new()).timeout(TIMEOUT).await?;
-                Ok(Relation::Missing)
-            }
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Returns a reference to an endpoint of `owner`, with a version that it accepts for commands.
+    /// Returns a reference to an endpoint of `owner`.
     pub(super) fn endpoint<T: RemoteMessage>(&self, owner: &Owner, name: &str) -> RemoteRef<T> {
-        let version = match self.known_relation(owner) {
-            Some(Relation::Released(version)) => version | INGRESS_FLAG,
-            _ => T::VERSION,
-        };
         let links = self.state.node.links();
-        links.remote_endpoint(&owner.node, name, version)
+        links.remote_endpoint(&owner.node, name, T::VERSION)
     }
 
     /// Prepares a message for `owner`. If that node cannot take it, this is counted and logged, and

@@ -111,7 +111,7 @@ enum Head<K> {
         key: K,
     },
     Command,
-    /// Earlier releases do not have this variant.
+    /// An envelope with the shape of its message, for a node with another message version.
     Shaped {
         seen: u64,
         key: K,

@@ -118,7 +118,7 @@ mod tests {
         assert_eq!(
             of(ENTRY, Found::Opened(8)),
             None,
-            "an earlier release has owned it since"
+            "the catalog can lag behind the store"
         );
         assert_eq!(of(ENTRY, Found::Restored), None);
     }

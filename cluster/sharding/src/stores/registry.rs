@@ -23,7 +23,7 @@ use crate::catalog::Catalog;
 use crate::formats;
 use crate::table::Range;
 
-/// Read models skip journals whose names start with `$`, and earlier releases ignore this one.
+/// Read models skip journals whose names start with `$`.
 const MARKER_JOURNAL: &str = "$sharding/layout";
 const MARKER_NAME: &str = "sharding-layout";
 const MARKER_VERSION: u32 = 1;

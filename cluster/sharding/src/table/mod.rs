@@ -40,7 +40,7 @@ pub fn range_of(key: &impl Key) -> u16 {
 
 /// Returns the range of a shard, which is below [`RANGES`].
 #[must_use]
-pub fn range_of_shard(shard: ShardId) -> u16 {
+fn range_of_shard(shard: ShardId) -> u16 {
     Range::of(shard).0
 }
 

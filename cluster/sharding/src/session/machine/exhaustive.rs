@@ -1,9 +1,9 @@
 //! Checks eviction in every order of steps, for unbounded time, by a breadth-first search.
 //!
 //! The owner of a range runs the real [`Machine`], and its lease has the real value. The database
-//! and two other replicas are models, of which the second can run an earlier release. The owner
-//! starts as the coordinator. It can pause anywhere, its requests and their replies can be late or
-//! lost, its clock drifts, and callers always reach it. The database can fail over once.
+//! and two other replicas are models. The owner starts as the coordinator. It can pause anywhere,
+//! its requests and their replies can be late or lost, its clock drifts, and callers always reach
+//! it. The database can fail over once.
 
 use std::collections::{BTreeSet, HashSet, VecDeque};
 use std::time::Duration;
@@ -36,7 +36,6 @@ enum Rules {
     WithoutRowLock,
     NeedsConfirmationNow,
     RepeatsCallsAtOnce,
-    IgnoresEarlierRelease,
     IgnoresTimeline,
     KeepsCoordinator,
 }
@@ -95,7 +94,6 @@ struct State {
     /// Whether the standby lacks renewals. If the session then expires, reads can be stale with any
     /// rules, which the book states.
     lacks_renewals: bool,
-    has_earlier_release: bool,
     /// Whether a request has seen the silence without a lock.
     has_seen_silence: bool,
     /// Set when the range has moved: the ticks until its next owner makes outside calls.
@@ -320,13 +318,11 @@ impl Search {
             self.step(state, |next| next.has_seen_silence = true);
         }
 
-        // The real rules evict only a silent owner, and neither after a failover nor while an
-        // earlier release runs. The other operands of each `||` model careless variants that drop
-        // one of these rules.
+        // The real rules evict only a silent owner, and never after a failover. The other operands
+        // of each `||` model careless variants that drop one of these rules.
         if state.session > 0
             && (is_silent || state.has_seen_silence || rules == Rules::TrustsRefusedPort)
             && (!state.has_failed_over || rules == Rules::IgnoresTimeline)
-            && (!state.has_earlier_release || rules == Rules::IgnoresEarlierRelease)
         {
             self.step(state, |next| {
                 // The eviction lasts for the rest of the session, and also ends the coordinator's
@@ -341,9 +337,8 @@ impl Search {
         // A deposed coordinator that still runs can move the range too, and it can move again.
         if state.session == 0 && (state.term == 0 || state.owner.is_some()) {
             self.has_moved = true;
-            // The next owner delays outside calls until the session would have expired. An earlier
-            // release does not wait.
-            let waits = !state.has_earlier_release && rules != Rules::RepeatsCallsAtOnce;
+            // The next owner delays outside calls until the session would have expired.
+            let waits = rules != Rules::RepeatsCallsAtOnce;
             let ticks = if waits { state.eviction } else { 0 };
             self.step(state, |next| next.next_owner_waits = Some(ticks));
         }
@@ -352,8 +347,8 @@ impl Search {
         }
     }
 
-    /// Takes the steps that only the hostile world has: a lost request or reply, a replica of an
-    /// earlier release, and a failover of the database.
+    /// Takes the steps that only the hostile world has: a lost request or reply, and a failover of
+    /// the database.
     fn faults(&mut self, state: &State) {
         if state
             .owner
@@ -362,11 +357,6 @@ impl Search {
         {
             // `None` is a timeout. The database may or may not have granted the renewal.
             self.answer(state, None);
-        }
-
-        // A replica of an earlier release starts or ends its session.
-        if state.eviction == 0 || self.rules == Rules::IgnoresEarlierRelease {
-            self.step(state, |next| next.has_earlier_release ^= true);
         }
 
         if state.has_failed_over {
@@ -432,7 +422,6 @@ fn search_finds_each_careless_variant() {
         (Rules::WithoutRowLock, &[Flaw::StaleRead]),
         (Rules::NeedsConfirmationNow, &[Flaw::Starves]),
         (Rules::RepeatsCallsAtOnce, &[Flaw::OverlappingCalls]),
-        (Rules::IgnoresEarlierRelease, &[Flaw::OverlappingCalls]),
         (Rules::IgnoresTimeline, &[Flaw::StaleRead]),
         (Rules::KeepsCoordinator, &[Flaw::SlowFailover]),
     ] {
