@@ -18,8 +18,8 @@ fn cluster_types_of_the_prelude_are_not_ambiguous() {
         TypeId::of::<treewarden::cluster::Node>()
     );
     assert_eq!(
-        TypeId::of::<Keyed<String, u8>>(),
-        TypeId::of::<treewarden::keyed::Keyed<String, u8>>()
+        TypeId::of::<Keyed<u8>>(),
+        TypeId::of::<treewarden::keyed::Keyed<u8>>()
     );
     assert_eq!(
         TypeId::of::<Singleton<u8>>(),

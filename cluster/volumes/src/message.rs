@@ -179,7 +179,7 @@ pub(crate) enum NotServed {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::{BTreeMap, BTreeSet};
+    use std::collections::BTreeMap;
 
     use treewarden_runtime::wire::codec::take_from_bytes;
 

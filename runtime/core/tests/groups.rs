@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::Notify;
 use treewarden_runtime::{
     Actor, ActorRef, Context, DeadLetterReason, Failure, GroupChange, LookupError, Mailbox,
-    SlowSubscriber, SpawnOptions, System,
+    Published, SlowSubscriber, SpawnOptions, System,
 };
 
 type Log = Arc<Mutex<Vec<String>>>;

@@ -18,8 +18,8 @@ use treewarden_runtime::host::Life;
 use treewarden_runtime::{ExitReason, Failure, System, TreeSnapshot};
 use treewarden_supervisor::machine::{ChildSpec, Flags, Shutdown as ShutdownTime, Strategy};
 use treewarden_supervisor::{
-    AdminError, CallError, Child, ChildContext, ChildHandle, ChildKind, StartError, Status,
-    Supervisor, Tree,
+    AdminError, Child, ChildContext, ChildHandle, ChildKind, StartError, Status, Supervisor,
+    SupervisorError, Tree,
 };
 
 /// Long enough for all deadlines of a step, and short enough for a whole script to take less than a
@@ -255,7 +255,7 @@ impl Stage {
     }
 }
 
-fn answer(result: Result<String, CallError>) -> String {
+fn answer(result: Result<String, SupervisorError>) -> String {
     match result {
         Ok(answer) => answer,
         Err(AdminError::AlreadyStarted(_)) => "already_started".into(),

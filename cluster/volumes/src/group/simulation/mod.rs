@@ -25,13 +25,13 @@ use tokio::time::Instant;
 use treewarden_base::random::Random;
 use treewarden_base::sync::MutexExt;
 use treewarden_consensus::engine::{Call, PeerError, Peers, Timing, VoterId};
-use treewarden_consensus::raft::{self, Group, LogBounds};
+use treewarden_consensus::raft::{Group, LogBounds};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{OpenError, StoreOptions};
 
 use self::runtime::{SimRuntime, run_seeded};
 use super::pool::Pool;
-use super::{Environment, OpenFailure, Replica, ReplicaError, wire};
+use super::{Environment, OpenFailure, Replica, ReplicaError};
 use crate::files::state::{Change, Command, Outcome, SharedCommand};
 
 const SEEDS: u64 = 2;
