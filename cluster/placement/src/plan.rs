@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
 
 use treewarden_cluster::membership::NodeId;
-use treewarden_runtime::routing::{hash_of, mix};
+use treewarden_runtime::plumbing::routing::{hash_of, mix};
 
 use super::deadlines::Deadlines;
 

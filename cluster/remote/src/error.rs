@@ -2,7 +2,7 @@
 
 use std::{fmt, io, sync::Arc};
 
-use treewarden_runtime::{AskError, TellError, routing::Outcome};
+use treewarden_runtime::{AskError, TellError, plumbing::routing::Outcome};
 
 use super::{
     codec::CodecError,

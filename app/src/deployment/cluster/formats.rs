@@ -10,7 +10,6 @@ use treewarden_consensus::VoterState;
 use treewarden_persistence::Store;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::Child;
-use treewarden_volumes::Volumes;
 
 use super::peers::Peers;
 use crate::base::{Formats, NEWEST, OLDEST, UPGRADED};
@@ -39,9 +38,6 @@ impl Peers {
             self.announce_level().await;
             match self.check_level().await {
                 Ok(level) => {
-                    if level >= UPGRADED {
-                        self.volumes.iter().for_each(Volumes::use_batched_entries);
-                    }
                     if level == NEWEST {
                         return std::future::pending().await;
                     }

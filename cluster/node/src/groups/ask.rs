@@ -9,7 +9,7 @@ use std::{
 };
 
 use tokio::time::Instant;
-use treewarden_runtime::{MessageContext, Reply, routing::AskTerms};
+use treewarden_runtime::{MessageContext, Reply, plumbing::routing::AskTerms};
 
 use super::ClusterRef;
 use crate::remote::{RemoteAskError, RemoteMessage};

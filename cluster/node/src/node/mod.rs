@@ -38,8 +38,8 @@ use treewarden_base::env::net::{TcpListener, UdpSocket};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::task;
 use treewarden_runtime::{
-    ActorRef, Failure, Inspect, Root, RootAttachment, Setup, System, SystemEvent, TreeSnapshot,
-    keys,
+    ActorRef, Failure, Inspect, Setup, System, SystemEvent, TreeSnapshot, keys,
+    plumbing::{Root, RootAttachment},
 };
 
 use self::{
@@ -779,26 +779,15 @@ impl Inspect for Inner {
     fn inspect(&self) -> TreeSnapshot {
         let id = self.agent.id();
         let path = format!("/node:{}", id.name);
-        let snapshot = |path: String, kind: &'static str, state: State| TreeSnapshot {
-            path: path.into(),
-            kind: kind.into(),
-            state: state_kind(state).into(),
-            queue_depth: None,
-            handled: None,
-            shed: Default::default(),
-            restarts: 0,
-            last_exits: Vec::new(),
-            since_last_exit: None,
-            children: Vec::new(),
+        let snapshot = |path: String, kind: &'static str, state: State| {
+            TreeSnapshot::new(path, kind, state_kind(state))
         };
         let members = self.agent.members();
         let member =
             |info: MemberInfo| snapshot(format!("{path}/{}", info.id.name), "member", info.state);
-        let children = members.into_iter().map(member).collect();
-        TreeSnapshot {
-            children,
-            ..snapshot(path.clone(), "node", self.agent.state())
-        }
+        let mut node = snapshot(path.clone(), "node", self.agent.state());
+        node.children = members.into_iter().map(member).collect();
+        node
     }
 }
 

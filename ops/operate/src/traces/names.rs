@@ -30,8 +30,6 @@ pub(super) fn describe(
     // Only the spans of actors' handlers remain.
     let actor = attributes.take_text("actor").unwrap_or_default();
     let label = attributes.take_text("label").unwrap_or_default();
-    // This field only repeats the label.
-    attributes.take("message");
     for (field, attribute) in RENAMED {
         if let Some(value) = attributes.take(field) {
             attributes.set(attribute, value);

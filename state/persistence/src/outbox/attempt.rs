@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 use treewarden_resilience::IdempotencyKey;
-use treewarden_resilience::breaker::{CallError, State};
+use treewarden_resilience::breaker::{BreakerError, State};
 use treewarden_resilience::retry::Class;
 
 use super::delivery::{Delivery, NotDelivered};
@@ -66,11 +66,11 @@ where
     let is_probe = matches!(breaker.state(), State::Open | State::HalfOpen);
     match breaker.call_with(is_failure, call).await {
         Ok(()) => Outcome::Delivered,
-        Err(CallError::Failed(error)) if is_probe && blames_receiver(&error) => {
+        Err(BreakerError::Failed(error)) if is_probe && blames_receiver(&error) => {
             Outcome::ProbeFailed(error)
         }
-        Err(CallError::Failed(error)) => Outcome::Failed(error),
-        Err(CallError::Rejected(rejected)) => Outcome::HeldBack(rejected.retry_after),
+        Err(BreakerError::Failed(error)) => Outcome::Failed(error),
+        Err(BreakerError::Rejected(rejected)) => Outcome::HeldBack(rejected.retry_after),
     }
 }
 

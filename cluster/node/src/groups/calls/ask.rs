@@ -10,7 +10,7 @@ use std::{
 use tokio::time::Instant;
 use treewarden_runtime::{
     AskError, MessageContext, Reply, RoutedAskError,
-    routing::{self, AskTerms},
+    plumbing::routing::{self, AskTerms},
 };
 
 use super::{ActorHandle, Route, keyed};

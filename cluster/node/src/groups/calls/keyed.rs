@@ -23,8 +23,8 @@ use tokio::time::Instant;
 use treewarden_base::{random::fresh_seed, sync::MutexExt};
 use treewarden_runtime::{
     AskError, MessageContext, Reply,
+    plumbing::routing::{AskTerms, hash_of},
     plumbing::waits::{Describe, Reporting, Subject},
-    routing::{AskTerms, hash_of},
     wire::{self, Import, ReplySource, Site},
 };
 

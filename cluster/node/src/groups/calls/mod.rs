@@ -17,7 +17,7 @@ use std::{
     sync::Arc,
 };
 
-use treewarden_runtime::{ActorRef, Router, routing::Routes};
+use treewarden_runtime::{ActorRef, Router, plumbing::routing::Routes};
 
 pub(crate) use self::travel::add_site;
 pub use self::{

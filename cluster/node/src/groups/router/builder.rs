@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
-use treewarden_runtime::{Ejection, Routing, routing::Balancer};
+use treewarden_runtime::{Ejection, Routing, plumbing::routing::Balancer};
 
 use super::{GroupRouter, Inner, members::Members};
 use crate::{groups::handle::ClusterGroups, remote::RemoteMessage};

@@ -5,7 +5,7 @@ use std::{future::Future, sync::Arc};
 use treewarden_runtime::{
     AddressState, Monitor, Reply, Tell, TellError,
     plumbing::DirectTell,
-    routing::{
+    plumbing::routing::{
         AskTerms, Measured, Outcome, Refusal, RefusalOf, Target, Worker, hash_of, tell_until,
     },
 };

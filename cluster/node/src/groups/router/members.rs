@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use treewarden_runtime::routing::Targets;
+use treewarden_runtime::plumbing::routing::Targets;
 
 use super::member::{Member, avoid_broken_links};
 use crate::{

@@ -21,7 +21,7 @@ use std::{
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
     Broadcast, Gather, Gathered, Reply, RoutedAsk, TooFew,
-    routing::{
+    plumbing::routing::{
         AskTerms, Balancer, Routes, Target, Targets, Unrouted, ask, broadcast, hash_of, report,
         tell, try_tell,
     },

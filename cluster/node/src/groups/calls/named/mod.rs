@@ -24,7 +24,8 @@ use tokio::{
 use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
 use treewarden_runtime::{
-    AskError, MessageContext, TellError, plumbing::waits::ExternalWait, routing::AskTerms, wire,
+    AskError, MessageContext, TellError, plumbing::routing::AskTerms,
+    plumbing::waits::ExternalWait, wire,
 };
 
 use super::{ask::Question, buffer::Buffer};
