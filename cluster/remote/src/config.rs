@@ -11,6 +11,7 @@ pub const TARGET_BYTES_MAX: usize = 255;
 
 /// The configuration of a node's links. The defaults suit a single data center.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct LinkConfig {
     /// The largest encoded message or reply that this node accepts, in bytes. The default is 64
     /// MiB.

@@ -16,6 +16,7 @@
 
 /// The flow control window: how much one node may have in flight to one mailbox of this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Window {
     /// The number of messages.
     pub messages: u32,

@@ -393,6 +393,7 @@ impl From<FrameError> for LinkError {
 /// [`Failure::downcast_ref`](treewarden_runtime::Failure::downcast_ref).
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("nothing is exposed as {target:?} on {node}")]
+#[non_exhaustive]
 pub struct UnknownTarget {
     /// The node that was asked.
     pub node: NodeId,

@@ -5,7 +5,7 @@
 //! This is the layer below `treewarden::cluster`. To call an actor on another node, start there,
 //! with the client that `#[treewarden::actor(remote = "..")]` generates.
 //!
-//! A node [exposes](Links::expose) actors under names. Other nodes hold a [`RemoteRef`] to a name
+//! A node exposes actors under names. Other nodes hold a [`RemoteRef`] to a name
 //! on one *boot* (process lifetime) of that node. Messages implement [`RemoteMessage`], which gives
 //! their type a name and a version, and are encoded with MessagePack or postcard.
 //!
@@ -45,6 +45,7 @@ mod connection;
 mod counters;
 mod credit;
 mod error;
+#[doc(hidden)]
 pub mod frame;
 mod inbound;
 mod lane;
@@ -57,25 +58,29 @@ pub mod transport;
 pub use codec::shared_bytes::SharedBytes;
 pub use codec::{CodecError, DEPTH_MAX, Payload, from_message_pack, from_postcard};
 pub use config::{LinkConfig, LinkConfigError, TARGET_BYTES_MAX};
-pub use connection::auth::{KEY_BYTES, LinkKeys};
-pub use connection::handshake::{PROTOCOL, PROTOCOL_MIN};
+#[doc(hidden)]
+pub use connection::{auth::LinkKeys, handshake::PROTOCOL};
 #[doc(hidden)]
 pub use counters::Refused;
 pub use counters::{LinkCount, LinkCounters};
 pub use credit::Window;
 pub use error::{ExposeError, RemoteAskError, RemoteTellError, UnknownTarget};
+#[doc(inline)]
 pub use frame::{OpenRefusal, Refusal};
 #[doc(hidden)]
 pub use inbound::endpoint;
 #[doc(hidden)]
 pub use inbound::overdraft::Overdraft;
 pub use lane::Lane;
+pub use links::LinksError;
 #[doc(hidden)]
 pub use links::Shared as LinksShared;
+#[doc(hidden)]
 pub use links::directory::{Directory, Location};
 #[doc(hidden)]
 pub use links::status::LinkStatus;
-pub use links::{LinkIdentity, Links, LinksError};
+#[doc(hidden)]
+pub use links::{LinkIdentity, Links};
 pub use message::RemoteMessage;
 pub use outbound::monitor::RemoteMonitor;
 #[doc(hidden)]

@@ -68,7 +68,7 @@ pub trait RemoteMessage: Serialize + DeserializeOwned + Send + 'static {
     /// type of a reply. After such a change, set this to [`VERSION`](Self::VERSION).
     ///
     /// An exposed actor accepts only its own version, and those added with
-    /// [`expose_also`](crate::Links::expose_also).
+    /// `Node::expose_also`.
     const COMPATIBLE_SINCE: u32 = 0;
     /// Whether the encoding is the derived one, which is followed by a list of its replies.
     #[doc(hidden)]
@@ -462,9 +462,9 @@ pub(crate) fn context_from_wire(wire: &WireContext<'_>, now: Instant) -> Message
     context
 }
 
-// An earlier release closes the link when it receives an unknown `NoAnswer`. So a rejection travels
-// as `NoAnswer::TooLarge`, with a tag in the upper half of the size and its limit in the lower
-// half. No real reply has such a size, and an earlier release reports `AskError::NoReply`.
+// A peer closes the link when it receives an unknown `NoAnswer`, and that enum has no variants for
+// rejections. So a rejection travels as `NoAnswer::TooLarge`, with a tag in the upper half of the size
+// and its limit in the lower half. No real reply has such a size.
 const REJECTED_TOO_LARGE: u64 = 0xffff_0001;
 const REJECTED_TOO_MANY: u64 = 0xffff_0002;
 const REJECTED_NOT_ENCODED: u64 = 0xffff_0003;
@@ -591,7 +591,7 @@ mod tests {
     }
 
     #[test]
-    fn rejections_cross_a_link_in_a_form_that_releases_decode() {
+    fn rejections_cross_a_link_as_tagged_sizes() {
         for error in [
             AskError::TooLarge { bytes_max: 1 << 24 },
             AskError::TooMany { count_max: 1000 },

@@ -7,8 +7,6 @@
 //! ```text
 //! payload = message  number:u64 ...  count:u32  MARK        (little-endian)
 //! ```
-//!
-//! Release 0.1.6 ignores the bytes after a message, and sends no list.
 
 use std::sync::{Arc, Mutex};
 

@@ -26,7 +26,7 @@ use chacha20poly1305::{
 };
 
 /// The length of a cluster key in bytes.
-pub const KEY_BYTES: usize = 32;
+pub(crate) const KEY_BYTES: usize = 32;
 const NONCE_BYTES: usize = 24;
 const TAG_BYTES: usize = 16;
 

@@ -41,12 +41,8 @@ use crate::{
 };
 use treewarden_membership::swim::{BootUid, NodeId, NodeName};
 
-/// The newest version of the link protocol that this crate supports. Version 2 refused a channel
-/// with all its messages, whereas version 3 [refuses each message](Frame::OpenRefused).
+/// The version of the link protocol. A peer that does not support it is refused.
 pub const PROTOCOL: u8 = 3;
-/// The oldest version of the link protocol that this crate supports. Version 1 could not batch
-/// messages in one frame.
-pub const PROTOCOL_MIN: u8 = 2;
 
 /// This node's identity, keys and limits for a handshake.
 #[derive(Clone, Debug)]
@@ -68,15 +64,6 @@ pub(crate) struct Greeted {
     pub(crate) message_bytes_max: usize,
     /// The peer has sent all its messages after this time.
     pub(crate) opened_at: Instant,
-    /// The newest protocol version that both sides support.
-    protocol: u8,
-}
-
-impl Greeted {
-    /// Returns whether a [`Frame::OpenRefused`] on this link applies to only one message.
-    pub(crate) fn refuses_each_message(&self) -> bool {
-        self.protocol >= 3
-    }
 }
 
 /// The dialer of an incoming link.
@@ -151,7 +138,7 @@ async fn dial_untimed(
         return Err(refuse(connection.writer, reason).await);
     }
     let hello = Hello {
-        protocol_min: PROTOCOL_MIN,
+        protocol_min: PROTOCOL,
         protocol_max: PROTOCOL,
         cluster: &local.cluster,
         from_name: local.id.name.as_str(),
@@ -177,9 +164,7 @@ async fn dial_untimed(
                 Ok(_) if !local.keys.verify(Side::Acceptor, &transcript, proof) => {
                     Err(Refusal::WrongKey)
                 }
-                Ok(welcome) if !(PROTOCOL_MIN..=PROTOCOL).contains(&welcome.protocol) => {
-                    Err(Refusal::WrongProtocol)
-                }
+                Ok(welcome) if welcome.protocol != PROTOCOL => Err(Refusal::WrongProtocol),
                 Ok(welcome) => Ok((welcome, transcript)),
             }
         }
@@ -204,7 +189,6 @@ async fn dial_untimed(
         decoder,
         message_bytes_max: welcome.message_bytes_max as usize,
         opened_at,
-        protocol: welcome.protocol,
     })
 }
 
@@ -238,7 +222,7 @@ async fn accept_untimed(
     let message_bytes_max = hello.message_bytes_max as usize;
 
     let welcome = Welcome {
-        protocol: PROTOCOL.min(hello.protocol_max),
+        protocol: PROTOCOL,
         message_bytes_max: local.message_bytes_max as u32,
         challenge: random()?,
     };
@@ -279,7 +263,6 @@ async fn accept_untimed(
         decoder,
         message_bytes_max,
         opened_at,
-        protocol: welcome.protocol,
     };
     Ok((greeted, caller))
 }
@@ -290,7 +273,7 @@ fn judge_hello(
     local: &Local,
     identity: Option<&Identity>,
 ) -> Result<Caller, Refusal> {
-    if hello.protocol_min > PROTOCOL || hello.protocol_max < PROTOCOL_MIN {
+    if !(hello.protocol_min..=hello.protocol_max).contains(&PROTOCOL) {
         return Err(Refusal::WrongProtocol);
     }
     if hello.cluster != local.cluster {

@@ -8,8 +8,7 @@
 //! channel once per batch, and the overhead per message is one or two bytes.
 //!
 //! In a frame for [`SHARED_CHANNEL`], each message starts with the varint of its own channel. A
-//! dialer sends such frames only after the acceptor has granted that channel a credit of zero,
-//! which earlier releases neither send nor act on.
+//! dialer sends such frames only after the acceptor has granted that channel a credit of zero.
 
 use std::fmt;
 

@@ -34,19 +34,19 @@ pub use messages::{Messages, MessagesIter};
 pub(crate) use messages::{Run, SHARED_CHANNEL, varint};
 
 /// The pseudo-channel of a [`Frame::Credit`] with which an acceptor announces its shutdown. `bytes`
-/// is the number of [`Frame::TellWith`] that it has read. Dialers up to release 0.1.5 ignore it.
+/// is the number of [`Frame::TellWith`] that it has read.
 ///
-/// `messages` has the lower bits of the number of all messages that it has read, and the bit
-/// [`HAS_COUNT`]. Acceptors up to release 0.1.6 send 0.
+/// `messages` has the lower 31 bits of the number of all messages that it has read, and the bit
+/// [`HAS_COUNT`], which is always set.
 pub(crate) const SHUTDOWN_CHANNEL: u32 = SHARED_CHANNEL - 1;
 pub(crate) const HAS_COUNT: u32 = 1 << 31;
 
 /// The bit of a [`Frame::Demonitor`] whose other bits are the number of an acknowledged delivery,
-/// which the acceptor can forget. Acceptors up to release 0.1.6 ignore it as an unknown monitor.
+/// which the acceptor can forget.
 pub(crate) const RELEASES_DELIVERY: u64 = 1 << 63;
 
 /// The bit of a [`WireDelivery::number`] which says that the deadline only limits the retries, so
-/// the handler does not inherit it. Earlier releases return it as a part of the number.
+/// the handler does not inherit it.
 pub(crate) const EXPIRY_ONLY: u64 = 1 << 63;
 
 /// The version of the framing. Every frame contains it, so that a misaligned stream is detected.
@@ -154,9 +154,8 @@ pub enum Frame<'a> {
     },
     /// Reports that a channel was not opened.
     ///
-    /// From protocol version 3 on, one frame refuses one message, starting with the channel's first.
-    /// The acceptor tries to open the channel again for each further message. In version 2, one frame
-    /// refuses all messages of the channel.
+    /// One frame refuses one message, starting with the channel's first. The acceptor tries to open
+    /// the channel again for each further message.
     OpenRefused {
         /// The number of the channel.
         channel: u32,
@@ -353,7 +352,9 @@ impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::WrongCluster => "the nodes belong to different clusters",
-            Self::WrongProtocol => "the nodes have no version of the protocol in common",
+            Self::WrongProtocol => {
+                "the nodes have no version of the protocol in common; upgrade the older node"
+            }
             Self::WrongKey => "one of the nodes does not have the key of the cluster",
             Self::WrongNode => "another node, or another boot of the node, has this address",
             Self::Outdated => "there is a newer link between the same nodes",

@@ -30,8 +30,6 @@ pub(super) struct RefusedChannel {
     target: String,
     message: String,
     version: u32,
-    /// Why the last attempt to open it has failed.
-    reason: OpenRefusal,
     /// The credit that the sender has spent on the dropped messages.
     spent: Window,
 }
@@ -193,31 +191,26 @@ impl InboundLink<'_> {
         };
         self.refused_channels -= 1;
 
-        // The dialer of an earlier release has already failed all messages of the channel.
-        if self.refuses_each_message {
-            let RefusedChannel {
-                target,
-                message,
-                version,
-                spent,
-                ..
-            } = &*refused;
-            refused.reason = match self.connect(channel, target, message, *version, *spent) {
-                Ok(open) => {
-                    let open = IncomingChannel::Open(open);
-                    self.channels.insert(channel.into(), open);
-                    return;
-                }
-                Err(reason) => reason,
-            };
-            for _ in 0..messages {
-                let reason = refused.reason;
-                self.answering.send(&Frame::OpenRefused { channel, reason });
+        let RefusedChannel {
+            target,
+            message,
+            version,
+            spent,
+        } = &*refused;
+        let reason = match self.connect(channel, target, message, *version, *spent) {
+            Ok(open) => {
+                let open = IncomingChannel::Open(open);
+                self.channels.insert(channel.into(), open);
+                return;
             }
+            Err(reason) => reason,
+        };
+        for _ in 0..messages {
+            self.answering.send(&Frame::OpenRefused { channel, reason });
         }
 
         // Treewarden's own protocols learn from a refusal that a node lacks a component.
-        if is_of_application(&refused.message) || refused.reason != OpenRefusal::UnknownTarget {
+        if is_of_application(&refused.message) || reason != OpenRefusal::UnknownTarget {
             let counters = &self.answering.counters;
             counters.add(LinkCount::MessagesMisdirected, messages as u64);
         }
@@ -245,15 +238,11 @@ impl InboundLink<'_> {
             Ok(open) => IncomingChannel::Open(open),
             Err(reason) => {
                 tracing::debug!(target, message, version, ?reason, "a channel was refused");
-                if !self.refuses_each_message {
-                    self.answering.send(&Frame::OpenRefused { channel, reason });
-                }
                 self.refused_channels += 1;
                 IncomingChannel::Refused(Box::new(RefusedChannel {
                     target: target.to_owned(),
                     message: message.to_owned(),
                     version,
-                    reason,
                     spent: NOTHING,
                 }))
             }

@@ -8,8 +8,8 @@
 //! immediately. Otherwise it is forgotten, and the next attempt is treated as the first.
 //!
 //! A sender *releases* a delivery that has ended, once none of its attempts can be in transit. A
-//! delivery without a release expires after its deadline. That applies to all deliveries of senders
-//! up to release 0.1.6, and to those that outlast the boot of their sender.
+//! delivery without a release expires after its deadline. That applies to the deliveries that
+//! outlast the boot of their sender.
 //!
 //! The number of deliveries is limited per boot of a sending node. Further deliveries are refused
 //! until some are released or expire. An inactive sender is removed when its deliveries have expired

@@ -78,7 +78,6 @@ pub(crate) async fn serve(
         config: environment.config,
         channels: Numbered::default(),
         refused_channels: 0,
-        refuses_each_message: greeted.refuses_each_message(),
         has_reported_limit: false,
         messages: LargeIn::new(),
         monitors: HashMap::default(),
@@ -149,8 +148,6 @@ struct InboundLink<'a> {
     channels: Numbered<IncomingChannel>,
     /// How many of `channels` are refused. The dialer closes them when it learns of that.
     refused_channels: usize,
-    /// Whether a refused channel can still be opened for a later message.
-    refuses_each_message: bool,
     /// Whether this link has logged that it has reached `channels_max`.
     has_reported_limit: bool,
     /// Fragmented messages that are being reassembled, by channel.

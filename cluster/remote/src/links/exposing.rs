@@ -48,15 +48,8 @@ impl Links {
         Ok(())
     }
 
-    /// Lets the actor that is [exposed](Self::expose) as `name` also accept messages of type `W`,
-    /// which are converted with `From`.
-    ///
-    /// `W` is usually an earlier version of the actor's messages during a rolling upgrade, or a
-    /// subset of them.
-    ///
-    /// # Errors
-    ///
-    /// Returns [`ExposeError::NotExposed`] if `target` is not exposed as `name`.
+    /// Lets the actor that is exposed as `name` also accept messages of type `W`. See
+    /// `Node::expose_also`.
     pub fn expose_also<W: RemoteMessage, M: From<W> + Send + 'static>(
         &self,
         name: &str,
@@ -65,13 +58,7 @@ impl Links {
         self.shared.exposures.also::<W, M>(name, target)
     }
 
-    /// Removes a name, and returns whether it was exposed. Open channels to the actor stay open
-    /// until their senders close them, or another actor is exposed under the name.
-    ///
-    /// That actor then also gets the messages that still wait for the earlier actor's mailbox. If
-    /// the two actors have different Rust message types, those messages stay with the earlier actor.
-    /// Later messages wait for them only if their node has closed the channel in the meantime, as it
-    /// does on an unused link. Stop the earlier actor if it is stuck.
+    /// Removes a name, and returns whether it was exposed. See `Node::withdraw`.
     pub fn withdraw(&self, name: &str) -> bool {
         self.shared.exposures.remove(name)
     }

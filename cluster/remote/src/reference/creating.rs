@@ -22,8 +22,8 @@ impl Links {
         self.shared.remote(node, name)
     }
 
-    /// Returns a reference to an endpoint, whose channel is opened with `version`. On a node of an
-    /// earlier release, it reaches the actor with that name.
+    /// Returns a reference to an endpoint, whose channel is opened with `version`. An actor that is
+    /// exposed under that name takes precedence.
     #[doc(hidden)]
     pub fn remote_endpoint<M: RemoteMessage>(
         &self,

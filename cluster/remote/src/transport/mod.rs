@@ -1,8 +1,8 @@
-//! Transports for links: [`Tls`] between machines, [`Tcp`] on loopback, or a custom [`Transport`].
+//! The [`Credentials`] and transports of links: TLS between machines, or plain TCP on loopback.
 //!
 //! A transport moves bytes, and reports which node the peer's certificate was issued for. The link
 //! [handshake](crate) decides whether the peer is allowed and has the cluster key. It is tied to
-//! the connection through [`binding`](Connection::binding).
+//! the TLS session of the connection.
 //!
 //! A transport has no timeouts of its own; its caller applies them.
 
@@ -28,19 +28,25 @@ pub use credentials::{Credentials, CredentialsError, Part};
 pub use gated::GatedLinks;
 pub use identity::{Identity, IdentityError};
 pub use pem::PemProblem;
+#[doc(hidden)]
 pub use tcp::Tcp;
+#[doc(hidden)]
 pub use tls::Tls;
 pub(crate) use tls::{Blame, blames};
-pub use treewarden_membership::agent::{Direction, Gate, Impairment};
+pub use treewarden_membership::agent::Gate;
+#[doc(hidden)]
+pub use treewarden_membership::agent::{Direction, Impairment};
 
 /// A boxed future. Transports are called only a few times for each connection, so the allocation
 /// does not matter.
+#[doc(hidden)]
 pub type Boxed<'t, T> = Pin<Box<dyn Future<Output = T> + Send + 't>>;
 
 /// Opens and accepts connections between nodes.
 ///
 /// Its futures must be cancel safe: dropping one affects only the connection that it was
 /// establishing.
+#[doc(hidden)]
 pub trait Transport: fmt::Debug + Send + Sync {
     /// Connects to the node that listens at `addr`.
     fn dial(&self, addr: SocketAddr) -> Boxed<'_, io::Result<Connection>>;
@@ -75,6 +81,7 @@ pub trait Transport: fmt::Debug + Send + Sync {
 }
 
 /// An incoming connection that has not been established yet.
+#[doc(hidden)]
 pub trait Arriving: Send {
     /// Establishes the connection, for example by running the TLS handshake.
     fn establish(self: Box<Self>) -> Boxed<'static, io::Result<Connection>>;
@@ -85,14 +92,18 @@ pub trait Arriving: Send {
 }
 
 /// The reading half of a connection.
+#[doc(hidden)]
 pub type Reader = Box<dyn AsyncRead + Send + Unpin>;
 /// The writing half of a connection.
+#[doc(hidden)]
 pub type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 
 /// The length of a [`Connection::binding`] in bytes.
+#[doc(hidden)]
 pub const BINDING_BYTES: usize = 32;
 
 /// A bidirectional byte stream to another node.
+#[doc(hidden)]
 pub struct Connection {
     /// The reading half.
     pub reader: Reader,

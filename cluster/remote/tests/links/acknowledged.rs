@@ -368,10 +368,8 @@ async fn delivery_is_retried_until_shortly_before_its_deadline() {
 async fn delivery_is_retried_until_the_receiver_has_a_free_channel() {
     let network = Network::new();
     let a = network.start("a", LinkConfig::default());
-    let one_channel = LinkConfig {
-        channels_max: 1,
-        ..LinkConfig::default()
-    };
+    let mut one_channel = LinkConfig::default();
+    one_channel.channels_max = 1;
     let b = network.start("b", one_channel);
     let [first, second] = ["first", "second"].map(|name| {
         b.expose(name, Recorder::default());

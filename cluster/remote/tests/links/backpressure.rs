@@ -8,7 +8,7 @@ use std::{
 };
 
 use tokio::{sync::Semaphore, task::JoinSet};
-use treewarden_remote::{LinkConfig, LinkCount, RemoteAskError, RemoteTellError, Window};
+use treewarden_remote::{LinkCount, RemoteAskError, RemoteTellError, Window};
 use treewarden_runtime::{AskError, Mailbox, SpawnOptions};
 
 use super::support::*;
@@ -16,10 +16,8 @@ use super::support::*;
 /// Starts two nodes with the smallest window. The actor "slow" has a mailbox of 4 messages.
 async fn slow_pair() -> (Node, Node, Arc<Semaphore>) {
     let world = World::default();
-    let config = LinkConfig {
-        window: Window::INITIAL,
-        ..Spec::default().config
-    };
+    let mut config = Spec::default().config;
+    config.window = Window::INITIAL;
     let spec = || Spec {
         config: config.clone(),
         ..Spec::default()
@@ -207,10 +205,8 @@ async fn cancelled_tell_returns_its_message_and_leaves_the_queue() {
 #[tokio::test]
 async fn send_queue_is_bounded_before_the_link_connects() {
     let world = World::default();
-    let config = LinkConfig {
-        queue_bytes_max: 10_000,
-        ..Spec::default().config
-    };
+    let mut config = Spec::default().config;
+    config.queue_bytes_max = 10_000;
     let spec = Spec {
         config,
         ..Spec::default()
@@ -236,10 +232,8 @@ async fn send_queue_is_bounded_before_the_link_connects() {
 #[tokio::test]
 async fn asks_above_the_limit_are_rejected() {
     let world = World::default();
-    let config = LinkConfig {
-        asks_max: 2,
-        ..Spec::default().config
-    };
+    let mut config = Spec::default().config;
+    config.asks_max = 2;
     let spec = Spec {
         config,
         ..Spec::default()

@@ -84,12 +84,10 @@ impl Link {
     /// Returns an established link with a full window.
     async fn open() -> Self {
         let network = Network::new();
-        let config = || LinkConfig {
-            ping_interval: Duration::from_millis(100),
-            ..LinkConfig::default()
-        };
-        let a = network.start("a", config());
-        let b = network.start("b", config());
+        let mut config = LinkConfig::default();
+        config.ping_interval = Duration::from_millis(100);
+        let a = network.start("a", config.clone());
+        let b = network.start("b", config);
         let counted = Arc::<AtomicU64>::default();
         let counter = b.system.spawn(Counter {
             counted: counted.clone(),

@@ -8,8 +8,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use treewarden_remote::{
-    ExposeError, LinkConfig, LinkCount, OpenRefusal, RemoteAskError, RemoteMessage, RemoteRef,
-    RemoteTellError,
+    ExposeError, LinkCount, OpenRefusal, RemoteAskError, RemoteMessage, RemoteRef, RemoteTellError,
 };
 use treewarden_runtime::{
     AskError, Init, Mailbox, Overflow, Reply, SpawnOptions, System,
@@ -288,11 +287,10 @@ async fn undecodable_messages_do_not_disturb_the_order() {
 async fn oversized_message_is_returned_to_its_sender() {
     let world = World::default();
     let a = Node::start(&world, "a").await;
+    let mut config = Spec::default().config;
+    config.message_bytes_max = 8192;
     let small = Spec {
-        config: LinkConfig {
-            message_bytes_max: 8192,
-            ..Spec::default().config
-        },
+        config,
         ..Spec::default()
     };
     let b = Node::start_with(&world, id("b", 1), small).await;
@@ -323,11 +321,10 @@ async fn oversized_message_is_returned_to_its_sender() {
 #[tokio::test]
 async fn oversized_reply_fails_without_closing_the_link() {
     let world = World::default();
+    let mut config = Spec::default().config;
+    config.message_bytes_max = 8192;
     let small = Spec {
-        config: LinkConfig {
-            message_bytes_max: 8192,
-            ..Spec::default().config
-        },
+        config,
         ..Spec::default()
     };
     let a = Node::start_with(&world, id("a", 1), small).await;

@@ -120,26 +120,26 @@ pub(crate) fn hello(to: &Node) -> Hello<'_> {
 #[tokio::test]
 async fn invalid_handshakes_are_refused_with_their_reason() {
     let world = World::default();
+    let mut config = Spec::default().config;
+    config.connect_timeout = Duration::from_millis(1500);
+    config.handshakes_max = 2;
     let impatient = Spec {
-        config: LinkConfig {
-            connect_timeout: Duration::from_millis(1500),
-            handshakes_max: 2,
-            ..Spec::default().config
-        },
+        config,
         ..Spec::default()
     };
     let b = Node::start_with(&world, id("b", 1), impatient).await;
     let refused = |why| b.links.counters().refused(why);
 
-    let mut newer = Stranger::at(&b).await;
-    newer
-        .say(&Frame::Hello(Hello {
-            protocol_min: PROTOCOL + 1,
-            protocol_max: PROTOCOL + 2,
+    for protocol in [PROTOCOL - 1, PROTOCOL + 1] {
+        let mut foreign = Stranger::at(&b).await;
+        let greeting = Hello {
+            protocol_min: protocol,
+            protocol_max: protocol,
             ..hello(&b)
-        }))
-        .await;
-    assert_eq!(newer.refusal().await, Some(Refusal::WrongProtocol));
+        };
+        foreign.say(&Frame::Hello(greeting)).await;
+        assert_eq!(foreign.refusal().await, Some(Refusal::WrongProtocol));
+    }
 
     let mut astray = Stranger::at(&b).await;
     astray
@@ -169,14 +169,10 @@ async fn invalid_handshakes_are_refused_with_their_reason() {
     assert_eq!(late.refusal().await, Some(Refusal::Busy));
     until(|| refused(Refusal::TooSlow) == 2).await;
     assert_eq!(b.count(LinkCount::LinksAccepted), 0);
-    for why in [
-        Refusal::WrongProtocol,
-        Refusal::WrongNode,
-        Refusal::WrongKey,
-        Refusal::Busy,
-    ] {
+    for why in [Refusal::WrongNode, Refusal::WrongKey, Refusal::Busy] {
         assert_eq!(refused(why), 1, "{why}");
     }
+    assert_eq!(refused(Refusal::WrongProtocol), 2);
     assert_eq!(refused(Refusal::NotAHandshake), 2);
 }
 
@@ -214,10 +210,8 @@ async fn silent_connection_does_not_delay_a_shutdown() {
 #[tokio::test(start_paused = true)]
 async fn burst_of_dials_above_handshakes_max_loses_no_tell() {
     let network = Network::new();
-    let config = LinkConfig {
-        handshakes_max: 2,
-        ..LinkConfig::default()
-    };
+    let mut config = LinkConfig::default();
+    config.handshakes_max = 2;
     let b = network.start("b", config);
     let recorder = b.expose("r", Recorder::default());
 

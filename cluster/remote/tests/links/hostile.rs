@@ -13,7 +13,7 @@ use tokio::{
 };
 use treewarden_certs::Authority;
 use treewarden_remote::{
-    LinkConfig, LinkCount, Location, PROTOCOL, Refusal, RemoteRef,
+    LinkCount, Location, PROTOCOL, Refusal, RemoteRef,
     frame::{self, FRAME_BYTES_MAX, Frame, HANDSHAKE_FRAME_BYTES_MAX, Hello},
 };
 use treewarden_runtime::AskError;
@@ -204,11 +204,10 @@ async fn act(node: &Node, act: Act) -> usize {
 #[tokio::test]
 async fn each_hostile_handshake_fails_and_is_counted_once() {
     let world = World::default();
+    let mut config = Spec::default().config;
+    config.connect_timeout = Duration::from_millis(400);
     let impatient = Spec {
-        config: LinkConfig {
-            connect_timeout: Duration::from_millis(400),
-            ..Spec::default().config
-        },
+        config,
         ..Spec::default()
     };
     let a = Node::start(&world, "a").await;
@@ -424,15 +423,11 @@ async fn protocol_violation_closes_the_link_and_is_counted() {
 
 /// A node that gives a frame 300 ms from its first byte to its last.
 fn who_waits_for_no_frame() -> Spec {
-    Spec {
-        config: LinkConfig {
-            frame_timeout: Duration::from_millis(300),
-            // Rule out the silence timeout.
-            silence_max: Duration::from_secs(600),
-            ..Spec::default().config
-        },
-        ..Spec::default()
-    }
+    let mut spec = Spec::default();
+    spec.config.frame_timeout = Duration::from_millis(300);
+    // Rule out the silence timeout.
+    spec.config.silence_max = Duration::from_secs(600);
+    spec
 }
 
 /// Injects the bytes one at a time. It uses real time, because the test runs on real sockets.
@@ -500,14 +495,13 @@ async fn trickled_reply_times_out_and_is_counted() {
 #[tokio::test]
 async fn trickled_welcome_times_out_and_is_counted() {
     let world = World::default();
+    let mut config = Spec::default().config;
+    config.connect_timeout = Duration::from_millis(400);
+    // Prevent a second dial during the test.
+    config.backoff_min = Duration::from_secs(600);
+    config.backoff_max = Duration::from_secs(600);
     let impatient = Spec {
-        config: LinkConfig {
-            connect_timeout: Duration::from_millis(400),
-            // Prevent a second dial during the test.
-            backoff_min: Duration::from_secs(600),
-            backoff_max: Duration::from_secs(600),
-            ..Spec::default().config
-        },
+        config,
         ..Spec::default()
     };
     let a = Node::start_with(&world, id("a", 1), impatient).await;

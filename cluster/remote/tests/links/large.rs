@@ -74,10 +74,8 @@ async fn each_lane_has_its_own_link_and_order() {
 #[tokio::test]
 async fn a_long_message_whose_link_is_cut_is_counted_and_the_next_arrives() {
     let world = World::default();
-    let config = LinkConfig {
-        message_bytes_max: 256 * MIB,
-        ..Spec::default().config
-    };
+    let mut config = Spec::default().config;
+    config.message_bytes_max = 256 * MIB;
     let spec = || Spec {
         config: config.clone(),
         ..Spec::default()
@@ -228,10 +226,9 @@ fn network_with_slow_replies() -> Network {
 }
 
 fn config_for_4_mib() -> LinkConfig {
-    LinkConfig {
-        message_bytes_max: 4 * MIB,
-        ..LinkConfig::default()
-    }
+    let mut links = LinkConfig::default();
+    links.message_bytes_max = 4 * MIB;
+    links
 }
 
 async fn echo_3_mib(r: RemoteRef<Msg>) -> Result<usize, RemoteAskError> {
@@ -270,10 +267,8 @@ async fn backlog_of_replies_does_not_close_a_link_with_a_large_send_buffer() {
 #[tokio::test(start_paused = true)]
 async fn backlog_of_replies_that_makes_no_progress_closes_the_link() {
     let network = Network::new();
-    let patient = LinkConfig {
-        silence_max: HOUR,
-        ..config_for_4_mib()
-    };
+    let mut patient = config_for_4_mib();
+    patient.silence_max = HOUR;
     let a = network.start("a", patient);
     let b = network.start("b", config_for_4_mib());
     let gate = Arc::new(Semaphore::new(0));

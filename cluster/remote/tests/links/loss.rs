@@ -62,14 +62,12 @@ async fn failed_dial_counts_queued_messages_and_returns_waiting_ones() {
 #[tokio::test]
 async fn silent_link_is_closed_by_both_sides() {
     let world = World::default();
-    let impatient = || Spec {
-        config: LinkConfig {
-            ping_interval: Duration::from_millis(50),
-            // Long enough that a stall of a busy machine is not mistaken for silence.
-            silence_max: Duration::from_secs(3),
-            ..Spec::default().config
-        },
-        ..Spec::default()
+    let impatient = || {
+        let mut spec = Spec::default();
+        spec.config.ping_interval = Duration::from_millis(50);
+        // Long enough that a stall of a busy machine is not mistaken for silence.
+        spec.config.silence_max = Duration::from_secs(3);
+        spec
     };
     let a = Node::start_with(&world, id("a", 1), impatient()).await;
     let b = Node::start_with(&world, id("b", 1), impatient()).await;

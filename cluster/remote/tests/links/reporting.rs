@@ -19,10 +19,8 @@ use super::{
 #[tokio::test(start_paused = true)]
 async fn size_limit_applies_to_the_first_small_messages() {
     let network = Network::new();
-    let config = LinkConfig {
-        message_bytes_max: 4096,
-        ..LinkConfig::default()
-    };
+    let mut config = LinkConfig::default();
+    config.message_bytes_max = 4096;
     let a = network.start("a", LinkConfig::default());
     let b = network.start("b", config);
     b.expose("r", Recorder::default());

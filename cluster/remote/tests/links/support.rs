@@ -145,15 +145,14 @@ pub(crate) struct Spec {
 
 impl Default for Spec {
     fn default() -> Self {
+        let mut config = LinkConfig::default();
+        config.backoff_min = Duration::from_millis(1);
+        config.backoff_max = Duration::from_millis(20);
+        config.close_timeout = Duration::from_millis(500);
         Self {
             cluster: "test",
             secret: 1,
-            config: LinkConfig {
-                backoff_min: Duration::from_millis(1),
-                backoff_max: Duration::from_millis(20),
-                close_timeout: Duration::from_millis(500),
-                ..LinkConfig::default()
-            },
+            config,
             credentials: None,
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! **This node leaves.** The acceptor may discard the backlog of an ended link. A *flush* therefore
 //! closes the channels first, and the acceptor confirms each one when its messages have reached the
-//! mailbox. The acceptors of all releases do that.
+//! mailbox.
 //!
 //! **The other node leaves.** From its announcement on, new messages are returned. Before its
 //! goodbye, it reports how much it has read. The asks beyond that point were certainly not handled,
@@ -133,13 +133,12 @@ impl State {
     /// Records the announcement that the other node has shut down, and how much it has read.
     pub(super) fn note_shutdown(&mut self, messages: u32, tells_with_context: u64) {
         self.read_at_shutdown = Some(tells_with_context);
-        self.messages_at_shutdown = messages;
+        self.messages_at_shutdown = Some(messages);
 
         // The count has 31 bits, and cannot exceed the number of queued messages.
         let queued = self.queue.messages_ahead();
         let unread = (queued as u32).wrapping_sub(messages) & !HAS_COUNT;
-        let read = queued.checked_sub(unread.into());
-        self.messages_read_at_shutdown = read.filter(|_| messages & HAS_COUNT != 0);
+        self.messages_read_at_shutdown = queued.checked_sub(unread.into());
     }
 
     /// If the other node has shut down or refused the link, returns how many written messages it
@@ -150,10 +149,9 @@ impl State {
             return std::mem::take(&mut self.queue.messages_written);
         }
 
-        let read = std::mem::take(&mut self.messages_at_shutdown);
-        if read & HAS_COUNT == 0 {
+        let Some(read) = self.messages_at_shutdown.take() else {
             return 0;
-        }
+        };
 
         // The difference of the two 31-bit counts is negative if it has read from an unfinished batch.
         let difference = (self.queue.messages_written as u32).wrapping_sub(read) & !HAS_COUNT;

@@ -312,7 +312,7 @@ impl Peer {
     pub(crate) async fn echo(self: &Arc<Self>) {
         let echoed = self.echoed.notified();
         {
-            // Every release replies at once that nothing is exposed under the empty name.
+            // The peer replies at once that nothing is exposed under the empty name.
             let mut state = self.locked();
             let number = ECHO;
             let target = "";
@@ -342,7 +342,6 @@ impl Peer {
     pub(crate) fn opened(&self, link: &Greeted) {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
-        state.refuses_each_message = link.refuses_each_message();
         let message_bytes_max = link.message_bytes_max.min(self.config.message_bytes_max);
         self.payload_bytes_max
             .store(message_bytes_max, Ordering::Relaxed);
@@ -746,10 +745,8 @@ impl Peer {
         }
     }
 
-    /// Counts the messages that the receiver has refused for lack of a channel, and fails their asks.
+    /// Counts a message that the receiver has refused for lack of a channel, and fails its asks.
     fn not_opened(&self, channel: u32, reason: OpenRefusal) {
-        // The channel is closed before its asks fail. Otherwise a caller could send another ask on
-        // it, and an earlier release refuses a channel only once.
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
         let refused = state.note_not_opened(channel, &self.config, &mut aftermath);
@@ -762,16 +759,15 @@ impl Peer {
         drop(state);
         aftermath.settle();
 
-        if refused.is_empty() {
+        let Some(position) = refused else {
             return;
-        }
+        };
         let lacks_receiver = reason == OpenRefusal::UnknownTarget;
-        self.count_nacked(refused.end - refused.start, lacks_receiver);
+        self.count_nacked(1, lacks_receiver);
 
         // Replies can carry only an `AskError`. A remote ask returns the more precise note instead.
         let note = RemoteAskError::NotOpened(reason);
-        let sequences = refused.start..=refused.end - 1;
-        self.fail_asks(channel, sequences, AskError::Dead, Some(&note));
+        self.fail_asks(channel, position..=position, AskError::Dead, Some(&note));
     }
 
     /// Counts refused messages. Treewarden's own protocols expect that a component is missing or stops.

@@ -2,7 +2,6 @@
 
 use std::{
     collections::VecDeque,
-    ops::Range,
     sync::{Arc, Weak},
     task::Waker,
 };
@@ -53,8 +52,6 @@ pub(super) struct State {
     pub(super) is_broken: bool,
     /// The size limit of a message, which is unknown until the first link has opened.
     pub(super) message_bytes_max: usize,
-    /// Whether the receiver on the current link refuses messages one by one, instead of their channel.
-    pub(super) refuses_each_message: bool,
     /// The channels, in a slab because every message looks one up.
     pub(super) channels: Places<Channel>,
     slot_of_key: HashMap<TargetKey, ChannelId>,
@@ -83,8 +80,8 @@ pub(super) struct State {
     /// Set once the other node has shut down: how many `TellWith` frames of the last link it read.
     pub(super) read_at_shutdown: Option<u64>,
     /// The `messages` of that announcement, until the link has ended.
-    pub(super) messages_at_shutdown: u32,
-    /// The number of messages that it has read, if the announcement has included that.
+    pub(super) messages_at_shutdown: Option<u32>,
+    /// The number of messages that it has read, unless the announced count is impossible.
     pub(super) messages_read_at_shutdown: Option<u64>,
     /// Whether a [hold](super::holding) is in effect.
     pub(super) is_holding: bool,
@@ -155,7 +152,6 @@ impl State {
             failed_at: None,
             is_broken: false,
             message_bytes_max: usize::MAX,
-            refuses_each_message: false,
             channels: Places::new(),
             slot_of_key: HashMap::default(),
             message_types: Vec::new(),
@@ -173,7 +169,7 @@ impl State {
             flush: None,
             leaves: 0,
             read_at_shutdown: None,
-            messages_at_shutdown: 0,
+            messages_at_shutdown: None,
             messages_read_at_shutdown: None,
             is_holding: false,
             at_stake_at_end: AtStake::default(),
@@ -684,32 +680,24 @@ impl State {
         oversized.len() as u64
     }
 
-    /// Records that the receiver could not open a channel, and returns the positions of the messages
-    /// that it has refused with this frame.
+    /// Records that the receiver could not open a channel, and returns the position of the message
+    /// that it has refused with this frame. Returns `None` if the channel is already gone.
     pub(super) fn note_not_opened(
         &mut self,
         number: u32,
         config: &LinkConfig,
         aftermath: &mut Aftermath,
-    ) -> Range<u64> {
-        let Some(&slot) = self.slot_of_number.get(&number) else {
-            return 0..0;
-        };
-        let refuses_each_message = self.refuses_each_message;
+    ) -> Option<u64> {
+        let slot = *self.slot_of_number.get(&number)?;
         let channel = self.channel(slot);
-        let first = channel.refused;
-        let end = if refuses_each_message {
-            first + 1
-        } else {
-            channel.sent
-        };
-        channel.refused = end;
+        let position = channel.refused;
+        channel.refused += 1;
 
         // While further messages are on their way, the receiver may still open the channel for them.
-        if end >= channel.sent && !channel.is_closing {
+        if channel.refused >= channel.sent && !channel.is_closing {
             self.abandon(slot, number, config, aftermath);
         }
-        first..end
+        Some(position)
     }
 
     /// Closes a channel whose actor is gone, so that the next message opens a new one. Returns the

@@ -3,7 +3,7 @@
 //! The acceptor may discard the backlog of an ended link. The first check that finds the link unused
 //! therefore closes only its channels, and the acceptor confirms each one when its messages have
 //! reached the mailbox. A later check closes the link itself. From that moment, new frames wait for
-//! the next link. The acceptors of all releases understand both steps.
+//! the next link.
 
 use std::sync::Arc;
 
