@@ -8,9 +8,9 @@
 //! | Module | Contents |
 //! |---|---|
 //! | [`agent`] | The tokio driver: sockets, clocks, seeds and the application's handle |
-//! | [`swim`] | The protocol, as a sans-I/O state machine |
+//! | [`swim`] | The members, events and settings of the protocol |
 //! | [`partition`] | Policies that decide which side of a network partition survives |
-//! | [`datagram`] | Encryption and replay protection for gossip |
+//! | [`datagram`] | The keys that encrypt gossip |
 //!
 //! The `skewed-clocks` feature lets tests move clocks. It is not part of the stable API.
 

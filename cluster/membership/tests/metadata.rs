@@ -3,7 +3,7 @@
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
-use treewarden_membership::agent::{Agent, AgentConfig, CallError, Preset};
+use treewarden_membership::agent::{Agent, AgentCallError, AgentConfig, Preset};
 use treewarden_membership::datagram::Key;
 use treewarden_test_support::soon;
 
@@ -47,6 +47,6 @@ fn call_that_races_with_the_stop_returns_stopped() {
             drop(runtime);
         }));
         let outcome = change.poll(&mut Context::from_waker(Waker::noop()));
-        assert_eq!(outcome, Poll::Ready(Err(CallError::Stopped)));
+        assert_eq!(outcome, Poll::Ready(Err(AgentCallError::Stopped)));
     }
 }

@@ -5,7 +5,6 @@ mod membership_notices;
 mod membership_scale;
 mod membership_semantics;
 mod membership_simulation;
-mod membership_versions;
 mod otp_differential;
 mod otp_suite;
 mod partition_simulation;

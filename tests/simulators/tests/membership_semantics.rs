@@ -505,16 +505,7 @@ fn members_that_are_taken_over_are_known_to_each_other_without_a_packet() {
             Machine::new(SECOND, Config::local(), identity, policy, index.into()).unwrap()
         })
         .collect();
-    let infos: Vec<MemberInfo> = machines
-        .iter()
-        .map(|machine| MemberInfo {
-            id: machine.id().clone(),
-            state: State::Alive,
-            incarnation: machine.incarnation(),
-            record: machine.record().clone(),
-            since: SECOND,
-        })
-        .collect();
+    let infos: Vec<MemberInfo> = machines.iter().map(Machine::own_info).collect();
     for machine in &mut machines {
         machine.take_over(SECOND, &infos).unwrap();
         machine.take_over(SECOND, &infos).unwrap(); // known members are unchanged

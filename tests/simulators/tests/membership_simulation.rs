@@ -60,13 +60,8 @@ fn regression_seeds_converge() {
     // Seed 1 032 708: every node that saw a member die downs itself. Nodes that joined in the
     // meantime must not take turns going down and rejoining forever, which happens if each is a
     // newcomer without a vote to the others.
-    //
-    // Seed 2 043 484: nodes that went down must not write to the others in the protocol version of
-    // processes that no longer exist.
-    for seed in [1_032_708, 2_043_484] {
-        if let Err(report) = Scenario::from_seed(seed).run() {
-            panic!("{report}");
-        }
+    if let Err(report) = Scenario::from_seed(1_032_708).run() {
+        panic!("{report}");
     }
 }
 

@@ -62,10 +62,11 @@ async fn serve(settings: NodeSettings, lease: Option<SocketAddr>) -> Result<(), 
         .credentials(Credentials::from_dir(&settings.dir, &settings.name)?);
     // With this variable, a suspicion lasts for hours unless the member's host refuses connections.
     let config = match std::env::var_os("TREEWARDEN_ENDLESS_SUSPICION") {
-        Some(_) => config.membership(Config {
-            suspicion_alpha: 100_000.0,
-            ..Config::lan()
-        }),
+        Some(_) => {
+            let mut membership = Config::lan();
+            membership.suspicion_alpha = 100_000.0;
+            config.membership(membership)
+        }
         None => config,
     };
     let node = Arc::new(Node::start(&system, config).await?);

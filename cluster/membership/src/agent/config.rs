@@ -62,6 +62,7 @@ pub enum Rejoin {
 
 /// The configuration of an [`Agent`](super::Agent).
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct AgentConfig {
     /// The name of the cluster. Datagrams of other clusters are rejected.
     pub cluster: String,

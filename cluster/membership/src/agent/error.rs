@@ -68,11 +68,9 @@ impl AgentError {
 }
 
 /// The reason why a command to a running membership agent, such as a leave, had no effect.
-///
-/// It is not the error of a call to an actor. A remote ask fails with a `RemoteAskError`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum CallError {
+pub enum AgentCallError {
     /// The membership state machine rejected the command.
     #[error("{0}")]
     Refused(#[source] CommandError),

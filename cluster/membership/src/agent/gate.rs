@@ -134,6 +134,7 @@ impl Gate {
     /// Sets the impairment of one direction of traffic with the node that listens at `addr`,
     /// replacing the previous one. The default impairment removes it. A [cut](Self::cut) is
     /// independent, and lasts until it is healed.
+    #[doc(hidden)]
     pub fn impair(&self, addr: SocketAddr, direction: Direction, impairment: Impairment) {
         self.change(|state| {
             state.impaired.remove(&(addr, direction));
@@ -145,6 +146,7 @@ impl Gate {
 
     /// Returns the current impairment of traffic with `addr`.
     #[must_use]
+    #[doc(hidden)]
     pub fn impairment(&self, addr: SocketAddr, direction: Direction) -> Impairment {
         if self.0.is_in_use.load(Ordering::Acquire) {
             self.0.state.locked().impairment(addr, direction)

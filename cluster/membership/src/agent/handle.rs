@@ -8,7 +8,7 @@ use tokio::sync::broadcast::error::{RecvError, TryRecvError};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use treewarden_base::task;
 
-use super::error::CallError;
+use super::error::AgentCallError;
 use super::run::Command;
 use super::socket::SocketsGuard;
 use super::view::{SharedView, View, lock};
@@ -21,6 +21,7 @@ use crate::swim::{
 ///
 #[doc = include_str!("counters.md")]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct AgentStats {
     /// The counters of the membership state machine.
     pub membership: Stats,
@@ -166,7 +167,7 @@ impl AgentHandle {
     /// no notices do not receive them.
     ///
     /// ```
-    /// # use treewarden_membership::agent::{Agent, AgentConfig, AgentHandle, CallError, Preset, Seed};
+    /// # use treewarden_membership::agent::{Agent, AgentConfig, AgentHandle, AgentCallError, Preset, Seed};
     /// # use treewarden_membership::datagram::Key;
     /// # async fn start(node: &str, seeds: Vec<Seed>) -> AgentHandle {
     /// #     let bind = ([127, 0, 0, 1], 0).into();
@@ -175,7 +176,7 @@ impl AgentHandle {
     /// #     Agent::start(config).await.unwrap()
     /// # }
     /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), CallError> {
+    /// # async fn main() -> Result<(), AgentCallError> {
     /// # let one = start("one", Vec::new()).await;
     /// # let other = start("other", vec![Seed::Addr(one.addr())]).await;
     /// let mut notices = other.notices();
@@ -189,13 +190,13 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`CallError`], nothing was posted. Retry later after
+    /// After a [`AgentCallError`], nothing was posted. Retry later after
     /// [`NoticeError::TooManyWaiting`](crate::swim::NoticeError::TooManyWaiting).
     ///
     /// # Cancel safety
     ///
     /// If the future is dropped, the notice may or may not have been posted.
-    pub async fn post(&self, name: &str, payload: &[u8]) -> Result<u64, CallError> {
+    pub async fn post(&self, name: &str, payload: &[u8]) -> Result<u64, AgentCallError> {
         let name = name.to_owned();
         let payload = payload.to_vec();
         self.call(|reply| Command::Post(name, payload, reply))
@@ -222,8 +223,8 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`CallError`], the old metadata stays in effect.
-    pub async fn set_metadata(&self, metadata: Metadata) -> Result<(), CallError> {
+    /// After a [`AgentCallError`], the old metadata stays in effect.
+    pub async fn set_metadata(&self, metadata: Metadata) -> Result<(), AgentCallError> {
         self.change_metadata(|old| *old = metadata).await
     }
 
@@ -232,16 +233,16 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`CallError`], the old metadata stays in effect.
+    /// After a [`AgentCallError`], the old metadata stays in effect.
     pub async fn change_metadata(
         &self,
         change: impl FnOnce(&mut Metadata),
-    ) -> Result<(), CallError> {
+    ) -> Result<(), AgentCallError> {
         // The caller may stop polling this future without dropping it. It therefore never waits for
         // the turn, and hands it to the driver in the poll that has taken it.
         let (slot, turn) = loop {
             let slot = self.commands.reserve().await;
-            let slot = slot.map_err(|_| CallError::Stopped)?;
+            let slot = slot.map_err(|_| AgentCallError::Stopped)?;
             if let Ok(turn) = self.metadata_turn.clone().try_lock_owned() {
                 break (slot, turn);
             }
@@ -262,8 +263,8 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`CallError`], nothing has changed.
-    pub async fn down(&self, member: &NodeName) -> Result<(), CallError> {
+    /// After a [`AgentCallError`], nothing has changed.
+    pub async fn down(&self, member: &NodeName) -> Result<(), AgentCallError> {
         self.call(|reply| Command::Down(member.clone(), reply))
             .await?
     }
@@ -272,12 +273,12 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// Returns a [`CallError`] if the node has already left, stopped or been declared down.
+    /// Returns a [`AgentCallError`] if the node has already left, stopped or been declared down.
     ///
     /// # Cancel safety
     ///
     /// If the future is dropped, the node still leaves, as long as a handle exists.
-    pub async fn leave(&self) -> Result<(), CallError> {
+    pub async fn leave(&self) -> Result<(), AgentCallError> {
         self.call(Command::Leave).await?
     }
 
@@ -298,8 +299,8 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// See [`CallError`].
-    pub async fn add_key(&self, key: Key) -> Result<(), CallError> {
+    /// See [`AgentCallError`].
+    pub async fn add_key(&self, key: Key) -> Result<(), AgentCallError> {
         self.call(|reply| Command::AddKey(key, reply)).await?
     }
 
@@ -307,8 +308,8 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`CallError`], the previous key stays in use.
-    pub async fn use_key(&self, key: Key) -> Result<(), CallError> {
+    /// After a [`AgentCallError`], the previous key stays in use.
+    pub async fn use_key(&self, key: Key) -> Result<(), AgentCallError> {
         self.call(|reply| Command::UseKey(key, reply)).await?
     }
 
@@ -316,8 +317,8 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`CallError`], the key stays in the keyring.
-    pub async fn remove_key(&self, key: Key) -> Result<(), CallError> {
+    /// After a [`AgentCallError`], the key stays in the keyring.
+    pub async fn remove_key(&self, key: Key) -> Result<(), AgentCallError> {
         self.call(|reply| Command::RemoveKey(key, reply)).await?
     }
 
@@ -377,7 +378,7 @@ impl AgentHandle {
     }
 
     /// Returns a receiver of whether this node's record lists its candidacies. It does not if they
-    /// do not fit, or if the node speaks only the first version of the protocol.
+    /// do not fit.
     #[doc(hidden)]
     pub fn lists_candidacies(&self) -> watch::Receiver<bool> {
         lock(&self.view).lists_candidacies.subscribe()
@@ -399,27 +400,27 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// Returns [`CallError::Stopped`] if the agent has stopped.
-    pub async fn stats(&self) -> Result<AgentStats, CallError> {
+    /// Returns [`AgentCallError::Stopped`] if the agent has stopped.
+    pub async fn stats(&self) -> Result<AgentStats, AgentCallError> {
         self.call(Command::Stats).await
     }
 
     async fn call<R>(
         &self,
         command: impl FnOnce(oneshot::Sender<R>) -> Command,
-    ) -> Result<R, CallError> {
+    ) -> Result<R, AgentCallError> {
         let (reply, answer) = oneshot::channel();
         self.commands
             .send(command(reply))
             .await
-            .map_err(|_| CallError::Stopped)?;
+            .map_err(|_| AgentCallError::Stopped)?;
         self.wait_for_reply(answer).await
     }
 
     /// Waits until the driver has replied to a queued command, or has stopped.
-    async fn wait_for_reply<R>(&self, answer: oneshot::Receiver<R>) -> Result<R, CallError> {
+    async fn wait_for_reply<R>(&self, answer: oneshot::Receiver<R>) -> Result<R, AgentCallError> {
         let reply = task::reply_unless_closed(answer, self.commands.closed()).await;
-        reply.ok_or(CallError::Stopped)
+        reply.ok_or(AgentCallError::Stopped)
     }
 }
 

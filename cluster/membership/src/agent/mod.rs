@@ -55,12 +55,15 @@ pub use treewarden_base::clock::{Moment, wall_clock};
 use crate::swim::{BootUid, canonical};
 
 pub use config::{AgentConfig, Preset, Rejoin, Security};
-pub use error::{AgentError, CallError};
-pub use gate::{Direction, Gate, GatedDatagrams, Impairment};
+pub use error::{AgentCallError, AgentError};
+pub use gate::Gate;
+#[doc(hidden)]
+pub use gate::{Direction, GatedDatagrams, Impairment};
 pub use handle::{AgentHandle, AgentStats, Events, Notices};
 pub use seeds::{ResolveFuture, Resolver, Seed, SeedError, SystemResolver, seeds_from_env};
 #[doc(hidden)]
 pub use shared_port::SharedPort;
+#[doc(hidden)]
 pub use transport::DatagramTransport;
 
 /// The capacity of the command queue. Callers wait while it is full.
@@ -101,6 +104,7 @@ impl Agent {
     /// # Errors
     ///
     /// See [`AgentError`]. Nothing is left running after an error.
+    #[doc(hidden)]
     pub fn start_on<T: DatagramTransport>(
         transport: T,
         config: AgentConfig,
@@ -114,6 +118,7 @@ impl Agent {
     /// # Errors
     ///
     /// See [`AgentError`]. Nothing is left running after an error.
+    #[doc(hidden)]
     pub fn start_on_both<T: DatagramTransport>(
         transport: T,
         listener: tokio::net::TcpListener,

@@ -1,5 +1,4 @@
-//! Encryption and replay protection for gossip datagrams, as a sans-I/O layer between membership
-//! and its socket.
+//! Encryption and replay protection for gossip datagrams.
 //!
 //! Every datagram is *sealed* (encrypted and authenticated) with XChaCha20-Poly1305 and a key of
 //! the [`Keyring`]. The seal also covers the name of the cluster, the boots of the sender and the
@@ -23,7 +22,7 @@
 //! A -> B  payload ...                  once B has answered with a payload of its own, without the cookie
 //! ```
 //!
-//! If datagrams are lost, members fall back to a [`SecureStream`] with the same keys.
+//! If datagrams are lost, members fall back to a TCP stream with the same keys.
 //!
 //! The key proves only membership of the cluster, and not identity: one member can impersonate
 //! another.
@@ -37,15 +36,10 @@ mod stream;
 pub use key_file::KeyFileError;
 pub use keyring::{Key, KeyError, Keyring};
 pub use seal::OVERHEAD_BYTES_MAX;
-pub use sessions::{Entropy, Opened, Refusal, Refusals, SecureSessions};
-pub use stream::{
-    GREETING, NONCE_BYTES, OPENING_BYTES, SEAL_BYTES, SecureStream, opening, read_opening,
-};
-
-/// The old name of [`SecureSessions`].
-#[deprecated(since = "0.1.1", note = "renamed to `SecureSessions`")]
-pub type Courier = SecureSessions;
-
-/// The old name of [`SecureStream`].
-#[deprecated(since = "0.1.1", note = "renamed to `SecureStream`")]
-pub type Line = SecureStream;
+pub use sessions::Refusals;
+// Internal API for the tests of the wire format and the fuzz targets.
+#[doc(hidden)]
+pub use sessions::{Opened, Refusal, SecureSessions};
+pub(crate) use stream::{GREETING, SEAL_BYTES};
+#[doc(hidden)]
+pub use stream::{NONCE_BYTES, OPENING_BYTES, SecureStream, opening, read_opening};

@@ -21,13 +21,13 @@ use super::sessions::Refusal;
 
 /// The first bytes of a gossip stream. They are neither a valid frame length of a link nor the
 /// start of TLS, so all three can share a port.
-pub const GREETING: [u8; 4] = *b"TWMS";
+pub(crate) const GREETING: [u8; 4] = *b"TWMS";
 /// The size of the initiator's opening message in bytes.
 pub const OPENING_BYTES: usize = 4 + 1 + 1 + NONCE_BYTES;
 /// The size of the nonce that each end contributes against replay, in bytes.
 pub const NONCE_BYTES: usize = 16;
 /// The number of bytes that sealing adds to a packet.
-pub const SEAL_BYTES: usize = 1 + 24 + 16;
+pub(crate) const SEAL_BYTES: usize = 1 + 24 + 16;
 
 const VERSION: u8 = 1;
 

@@ -66,16 +66,6 @@ pub use stability::{OnFlapping, StabilityWindow};
 pub use static_quorum::StaticQuorum;
 pub use view::{Peer, Unreachable, View};
 
-/// The old name of [`OnFlapping`]. It is a re-export, because variants cannot be imported through a
-/// deprecated type alias.
-#[doc(hidden)]
-pub use self::stability::OnFlapping as Restless;
-
-/// The old name of [`StabilityWindow`].
-#[deprecated(since = "0.1.2", note = "renamed to `StabilityWindow`")]
-#[doc(hidden)]
-pub type Patience = StabilityWindow;
-
 /// The decision of a partition policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]

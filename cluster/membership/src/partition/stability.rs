@@ -36,6 +36,7 @@ pub enum OnFlapping {
 
 /// How long a partition policy waits for a stable view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct StabilityWindow {
     /// How long a view of up to ten members must be stable.
     ///

@@ -8,6 +8,7 @@ use crate::swim::{NodeId, Record};
 
 /// A member in the view of a policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Peer {
     /// The name and boot of the member.
     pub id: NodeId,
@@ -17,6 +18,7 @@ pub struct Peer {
 
 /// An unreachable member.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Unreachable {
     /// The member.
     pub peer: Peer,
@@ -29,6 +31,7 @@ pub struct Unreachable {
 
 /// One member's view of the cluster, without the members that are down.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct View {
     /// The deciding member, and the members that have responded since the last change and have the
     /// same view.

@@ -17,7 +17,7 @@ pub fn canonical(addr: SocketAddr) -> SocketAddr {
 }
 
 /// Returns the address in a form that an IPv6 socket accepts on every operating system.
-pub fn for_ipv6_socket(addr: SocketAddr) -> SocketAddr {
+pub(crate) fn for_ipv6_socket(addr: SocketAddr) -> SocketAddr {
     match addr {
         SocketAddr::V4(v4) => SocketAddr::from((v4.ip().to_ipv6_mapped(), v4.port())),
         SocketAddr::V6(_) => addr,

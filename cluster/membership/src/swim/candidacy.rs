@@ -1,7 +1,7 @@
 //! The singletons for which a member is a candidate, as its record publishes them.
 
 use super::metadata::Record;
-use super::wire::{candidacies_of, omits_candidacies, spares_holders};
+use super::wire::candidacies_of;
 
 /// A member's participation in the election of one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,21 +19,8 @@ impl Candidacy {
         name.bytes().fold(0x811c_9dc5, step) >> 1
     }
 
-    /// Returns a member's candidacies, or `None` if it does not publish them. That is the case up to
-    /// release 0.1.5, and if they do not fit beside the metadata.
+    /// Returns a member's candidacies, or `None` if they do not fit beside its metadata.
     pub fn all_of(record: &Record) -> Option<impl Iterator<Item = Self>> {
         candidacies_of(record)
-    }
-
-    /// Returns whether a member states that its candidacies do not fit beside its metadata.
-    #[doc(hidden)]
-    pub fn are_omitted(record: &Record) -> bool {
-        omits_candidacies(record)
-    }
-
-    /// Returns whether a candidate leaves a singleton with a younger holder, and waits for the margin
-    /// when that holder goes down. Candidates up to release 0.1.6 expect the holder to step down.
-    pub fn spares_holders(record: &Record) -> bool {
-        spares_holders(record)
     }
 }

@@ -20,7 +20,7 @@ use super::metadata::Record;
 
 /// The greatest valid incarnation. Greater ones are rejected, so that a suspected member can always
 /// refute with a higher number.
-pub const INCARNATION_MAX: u64 = 1 << 48;
+pub(crate) const INCARNATION_MAX: u64 = 1 << 48;
 
 /// The reason why a boot is permanently down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -60,7 +60,7 @@ pub enum Claim {
     },
 }
 
-/// The state of a member: a [`Claim`] without its author.
+/// The state of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum State {
     /// The member responds, as far as is known.

@@ -7,8 +7,6 @@ use std::time::Duration;
 
 use treewarden_base::duration::{LONGEST, capped};
 
-use super::wire::{VERSION_MAX, VERSION_MIN, Versions};
-
 /// The smallest allowed [`Config::packet_bytes_max`]. It fits the largest record beside any header
 /// and body. An agent that encrypts its datagrams needs
 /// [`OVERHEAD_BYTES_MAX`](crate::datagram::OVERHEAD_BYTES_MAX) more.
@@ -24,6 +22,7 @@ const PAUSE_THRESHOLD_MIN: Duration = Duration::from_millis(10);
 /// The components of Lifeguard (Dadgar, Phillips and Currey, 2018), which can be disabled
 /// individually for experiments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Lifeguard {
     /// LHA-Probe: a member with poor local health probes less often and waits longer.
     pub local_health: bool,
@@ -53,6 +52,7 @@ impl Lifeguard {
 ///
 /// A duration of more than 100 years, such as [`Duration::MAX`], is treated as 100 years.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Config {
     /// The interval between probes, at full local health.
     pub probe_interval: Duration,
@@ -109,14 +109,6 @@ pub struct Config {
     /// The maximum number of members in the table. If it is full, a joiner takes the row of the
     /// member that has been down the longest, and is rejected if there is none.
     pub members_max: usize,
-    /// The newest protocol [version](super::wire) that this member reads and writes, from
-    /// [`VERSION_MIN`] to [`VERSION_MAX`], which is the default.
-    ///
-    /// With a lower value, the member behaves exactly like an older build. Each pair of members
-    /// uses the newest version that both support, so a rolling upgrade does not need this. Pin the
-    /// old version during an upgrade if you want to be able to roll back without the new version
-    /// ever having been used.
-    pub wire_version_max: u8,
 }
 
 impl Config {
@@ -160,7 +152,6 @@ impl Config {
             leave_linger: Duration::from_secs(1),
             packet_bytes_max: 1400,
             members_max: 65_536,
-            wire_version_max: VERSION_MAX,
         }
     }
 
@@ -231,11 +222,6 @@ impl Config {
         {
             return Err(ConfigError::Zero);
         }
-        if !(VERSION_MIN..=VERSION_MAX).contains(&self.wire_version_max) {
-            return Err(ConfigError::WireVersion {
-                version: self.wire_version_max,
-            });
-        }
         Ok(())
     }
 
@@ -257,25 +243,22 @@ impl Config {
         self.pause_threshold = self.pause_threshold.max(PAUSE_THRESHOLD_MIN);
     }
 
-    /// Returns the protocol versions that this configuration reads and writes.
-    pub fn versions(&self) -> Versions {
-        Versions::up_to(self.wire_version_max)
-    }
-
     /// Returns how often a member sends one notice in a cluster of `members`. That is twice as
     /// often as an update, because anti-entropy does not repair lost notices.
+    #[doc(hidden)]
     pub fn notice_transmits(&self, members: usize) -> u32 {
         self.retransmits(members).saturating_mul(2)
     }
 
     /// Returns how often a member sends one update in a cluster of `members`.
+    #[doc(hidden)]
     pub fn retransmits(&self, members: usize) -> u32 {
         let digits = ((members + 1) as f64).log10();
         (f64::from(self.retransmit_factor) * digits.max(1.0)).ceil() as u32
     }
 
     /// Returns the minimum and maximum suspicion timeout in a cluster of `members`.
-    pub fn suspicion_bounds(&self, members: usize) -> (Duration, Duration) {
+    pub(crate) fn suspicion_bounds(&self, members: usize) -> (Duration, Duration) {
         let scale = (members.max(1) as f64).log10().max(1.0);
         let least = capped_product(self.probe_interval, self.suspicion_alpha * scale);
         let beta = if self.lifeguard.dynamic_suspicion {
@@ -343,14 +326,6 @@ pub enum ConfigError {
         "retransmit_factor, gossip_fanout, sync_packets_max and members_max must be at least 1"
     )]
     Zero,
-    /// The version of the protocol is outside [`VERSION_MIN`] to [`VERSION_MAX`].
-    #[error(
-        "wire_version_max is {version}; this build supports versions {VERSION_MIN} to {VERSION_MAX}"
-    )]
-    WireVersion {
-        /// The configured version.
-        version: u8,
-    },
 }
 
 #[cfg(test)]
@@ -386,13 +361,6 @@ mod tests {
         check(|c| c.suspicion_beta = 0.5, ConfigError::Suspicion);
         check(|c| c.suspicion_alpha = f64::NAN, ConfigError::Suspicion);
         check(|c| c.gossip_fanout = 0, ConfigError::Zero);
-        for version in [0, VERSION_MAX + 1] {
-            let config = Config {
-                wire_version_max: version,
-                ..Config::lan()
-            };
-            assert_eq!(config.validate(), Err(ConfigError::WireVersion { version }));
-        }
     }
 
     #[test]

@@ -35,6 +35,7 @@ pub struct StreamCall {
 
 /// An entry of the member table.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct MemberInfo {
     /// The name and boot of the member.
     pub id: NodeId,
@@ -130,16 +131,15 @@ pub enum Event {
         /// The reason.
         reason: Undecided,
     },
-    /// The policy needs a [lease](crate::partition::Lease). The driver requests it, and calls
-    /// [`handle_lease`](super::Machine::handle_lease).
+    /// The policy needs a [lease](crate::partition::Lease). The agent requests it.
     LeaseWanted {
         /// The number of this request.
         number: u64,
         /// The owner to request the lease for, which is the oldest member of this side.
         owner: NodeId,
     },
-    /// After [`Event::SelfDown`], the surviving part of the cluster is reachable. Call
-    /// [`rejoin`](super::Machine::rejoin) with a greater boot.
+    /// After [`Event::SelfDown`], the surviving part of the cluster is reachable. The agent then
+    /// rejoins under a greater boot, unless it is configured to [stay down](crate::agent::Rejoin).
     RejoinPossible,
     /// Other members remember a stopped process with this name and a greater boot, because that
     /// process's clock was ahead.
@@ -167,6 +167,7 @@ pub enum Event {
 
 /// The counters of a state machine since its creation. They never decrease.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Stats {
     /// Packets that were sent.
     pub packets_sent: u64,

@@ -1,5 +1,4 @@
-//! The SWIM membership protocol, as a sans-I/O state machine without a socket, clock, task or
-//! random source.
+//! The SWIM membership protocol: members, their states and metadata, events and settings.
 //!
 //! SWIM (Das, Gupta and Motivala, 2002) detects failures. Lifeguard (Dadgar, Phillips and Currey,
 //! 2018) keeps slow members from suspecting healthy ones. Anti-entropy repairs lost gossip.
@@ -10,21 +9,6 @@
 //!
 //! Members trust each other, so any holder of the cluster key can forge updates. Sockets and
 //! encryption are in [`agent`](crate::agent) and [`datagram`](crate::datagram).
-//!
-//! # Driving the state machine
-//!
-//! The driver of a [`Machine`] repeats these steps:
-//!
-//! 1. Call [`Machine::handle_packet`] for every datagram that has arrived, and then
-//!    [`Machine::handle_timeout`] if it is due. Packets come first, because after a pause of the
-//!    process they may refute a suspicion.
-//! 2. Send everything from [`Machine::poll_transmit`], and open a stream for everything from
-//!    [`Machine::poll_call`]. Pass the packets of streams to [`Machine::handle_stream`].
-//! 3. Pass everything from [`Machine::poll_event`] and [`Machine::poll_notice`] to the application.
-//! 4. Wait for the next datagram, or until [`Machine::poll_timeout`].
-//!
-//! Time is a [`Duration`](std::time::Duration) since any fixed instant, which must be the same for
-//! all calls.
 //!
 //! # Failure detection
 //!
@@ -87,17 +71,24 @@ mod timers;
 pub mod wire;
 
 #[doc(hidden)]
-pub use address::{canonical, for_ipv6_socket};
+pub use address::canonical;
+pub(crate) use address::for_ipv6_socket;
 #[doc(hidden)]
 pub use candidacy::Candidacy;
-pub use claim::{Claim, DownReason, INCARNATION_MAX, State, Update};
+#[doc(hidden)]
+pub use claim::{Claim, Update};
+pub use claim::{DownReason, State};
 pub(crate) use config::PACKET_BYTES_MAX;
 pub use config::{Config, ConfigError, Lifeguard, PACKET_BYTES_MIN};
-pub use event::{Event, MemberInfo, Stats, StreamCall, Transmit};
-pub use identity::{BootUid, Identity, NAME_BYTES_MAX, NameError, NodeId, NodeName};
+pub use event::{Event, MemberInfo, Stats};
 #[doc(hidden)]
-pub use machine::check_record;
-pub use machine::{CommandError, Machine};
+pub use event::{StreamCall, Transmit};
+#[doc(hidden)]
+pub use identity::Identity;
+pub use identity::{BootUid, NAME_BYTES_MAX, NameError, NodeId, NodeName};
+pub use machine::CommandError;
+#[doc(hidden)]
+pub use machine::{Machine, check_record};
 pub use metadata::{CORDON, CUT_OFF, Metadata, MetadataError, RECORD_BYTES_MAX, Record};
 pub use notice::{
     NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, NOTICES_OF_ONES_OWN_MAX, Notice, NoticeError,

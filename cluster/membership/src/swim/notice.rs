@@ -52,8 +52,4 @@ pub enum NoticeError {
     /// several rounds of gossip, and for as long as there are no other members.
     #[error("{NOTICES_OF_ONES_OWN_MAX} earlier notices are still queued; nothing was posted")]
     TooManyWaiting,
-    /// [`wire_version_max`](super::Config::wire_version_max) pins this member to a protocol version
-    /// without notices.
-    #[error("wire_version_max pins this member to a version without notices; nothing was posted")]
-    VersionPinned,
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use treewarden_membership::agent::{
-    Agent, AgentConfig, AgentError, AgentHandle, CallError, DatagramTransport, Events, Preset,
+    Agent, AgentCallError, AgentConfig, AgentError, AgentHandle, DatagramTransport, Events, Preset,
     ResolveFuture, Resolver, Security, Seed,
 };
 use treewarden_membership::datagram::{
@@ -143,7 +143,7 @@ async fn a_node_that_leaves_is_down_at_once_for_that_reason() {
         state_of(&b, "c") == Some(State::Down(DownReason::Left))
     })
     .await;
-    assert_eq!(c.leave().await, Err(CallError::Stopped));
+    assert_eq!(c.leave().await, Err(AgentCallError::Stopped));
 }
 
 #[tokio::test]
@@ -162,12 +162,12 @@ async fn a_node_that_an_operator_declared_down_learns_of_it_and_stays_down() {
     assert_eq!(c.state(), State::Down(DownReason::Operator));
     assert_eq!(
         c.set_metadata(Metadata::default()).await,
-        Err(CallError::Refused(CommandError::NotUp))
+        Err(AgentCallError::Refused(CommandError::NotUp))
     );
     let unknown = NodeName::new("z").unwrap();
     assert_eq!(
         b.down(&unknown).await,
-        Err(CallError::Refused(CommandError::UnknownMember))
+        Err(AgentCallError::Refused(CommandError::UnknownMember))
     );
 }
 
@@ -245,7 +245,7 @@ async fn metadata_reaches_everybody() {
     };
     assert!(matches!(
         a.set_metadata(too_much).await,
-        Err(CallError::Refused(CommandError::Metadata(_)))
+        Err(AgentCallError::Refused(CommandError::Metadata(_)))
     ));
 }
 
@@ -330,7 +330,7 @@ async fn keys_rotate_while_the_cluster_runs() {
     }
     assert!(matches!(
         nodes[0].use_key(key(1)).await,
-        Err(CallError::Key(_))
+        Err(AgentCallError::Key(_))
     ));
     nodes[1]
         .set_metadata(Metadata {
@@ -356,7 +356,7 @@ async fn plaintext_works_where_it_was_asked_for() {
     let a = start(plain(config("a", &[]))).await;
     let b = start(plain(config("b", &[&a]))).await;
     until("they know each other", || alive(&a) == 1 && alive(&b) == 1).await;
-    assert_eq!(a.add_key(key(2)).await, Err(CallError::NoKeyring));
+    assert_eq!(a.add_key(key(2)).await, Err(AgentCallError::NoKeyring));
 }
 
 #[tokio::test]

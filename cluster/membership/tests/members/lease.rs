@@ -198,9 +198,7 @@ fn cluster_revives_without_the_provider_once_no_member_is_missing() {
 
 #[test]
 fn one_of_two_continues_without_confirmations_of_suspicions() {
-    let config = Config {
-        suspicion_confirmations: 0,
-        ..Config::lan()
-    };
+    let mut config = Config::lan();
+    config.suspicion_confirmations = 0;
     assert_eq!(Cluster::start(&config, 2, 0).casualties_of_losing(1), 0);
 }

@@ -1,12 +1,11 @@
-//! Notices and versions of the protocol on real sockets of the loopback interface.
+//! Notices on real sockets of the loopback interface.
 
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use treewarden_membership::agent::{
-    Agent, AgentConfig, AgentHandle, CallError, Notices, Preset, Seed,
+    Agent, AgentCallError, AgentConfig, AgentHandle, Notices, Preset, Seed,
 };
-use treewarden_membership::swim::wire::VERSION_MIN;
 use treewarden_membership::swim::{
     CommandError, NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, Notice, NoticeError, State,
 };
@@ -49,16 +48,14 @@ async fn next(notices: &mut Notices) -> Notice {
 }
 
 #[tokio::test]
-async fn notice_reaches_each_node_once_and_skips_old_versions() {
+async fn notice_reaches_each_node_once() {
     let a = start(config("a", &[])).await;
     let b = start(config("b", &[&a])).await;
-    let mut old = config("c", &[&a]);
-    old.membership.wire_version_max = VERSION_MIN;
-    let c = start(old).await;
+    let c = start(config("c", &[&a])).await;
     let d = start(config("d", &[&a])).await;
     let nodes = [&a, &b, &c, &d];
     until_all_know_each_other(&nodes).await;
-    let mut heard = [b.notices(), d.notices()];
+    let mut heard = [b.notices(), c.notices(), d.notices()];
     for number in 1..=20u8 {
         assert_eq!(a.post("", &[number]).await, Ok(number.into()));
     }
@@ -73,16 +70,10 @@ async fn notice_reaches_each_node_once_and_skips_old_versions() {
         numbers.sort_unstable();
         assert_eq!(numbers, (1..=20).collect::<Vec<u64>>());
     }
-    let pinned = CommandError::Notice(NoticeError::VersionPinned);
-    assert_eq!(c.post("", b"x").await, Err(CallError::Refused(pinned)));
     for node in nodes {
         let stats = node.stats().await.unwrap().membership;
         assert_eq!(stats.versions_refused, 0, "{}", node.id());
-        let expected = if node.id() == b.id() || node.id() == d.id() {
-            20
-        } else {
-            0
-        };
+        let expected = if node.id() == a.id() { 0 } else { 20 };
         assert_eq!(stats.notices_arrived, expected, "{}", node.id());
         let alive = |row: &treewarden_membership::swim::MemberInfo| row.state == State::Alive;
         assert!(node.members().iter().all(alive), "{}", node.id());
@@ -95,11 +86,11 @@ async fn a_notice_that_is_too_large_is_refused_with_its_size() {
     let bytes = NOTICE_BYTES_MAX + 1;
     let refused = a.post("", &vec![0; bytes]).await;
     let error = CommandError::Notice(NoticeError::PayloadTooLarge { bytes });
-    assert_eq!(refused, Err(CallError::Refused(error)));
+    assert_eq!(refused, Err(AgentCallError::Refused(error)));
     let bytes = NOTICE_NAME_BYTES_MAX + 1;
     let refused = a.post(&"n".repeat(bytes), b"").await;
     let error = CommandError::Notice(NoticeError::NameTooLong { bytes });
-    assert_eq!(refused, Err(CallError::Refused(error)));
+    assert_eq!(refused, Err(AgentCallError::Refused(error)));
     assert_eq!(a.stats().await.unwrap().membership.notices_posted, 0);
 }
 

@@ -28,9 +28,6 @@ pub enum Fault {
     DownByOperator(usize, usize),
     /// The node changes its metadata.
     ChangeMetadata(usize),
-    /// Installs a program that supports the protocol up to this version. The node's next process
-    /// runs it.
-    Install(usize, u8),
     /// The node posts a notice under a name.
     Post(usize, &'static str),
     /// Datagrams to and from the node are dropped; streams pass.
@@ -86,12 +83,6 @@ impl fmt::Display for Fault {
                 write!(f, "an operator at n{by} declares n{node} down")
             }
             Self::ChangeMetadata(node) => write!(f, "n{node} changes its metadata"),
-            Self::Install(node, version) => {
-                write!(
-                    f,
-                    "a program that speaks version {version} is installed at n{node}"
-                )
-            }
             Self::Post(node, name) => write!(f, "n{node} posts a notice about {name:?}"),
             Self::BlockDatagrams(node) => {
                 write!(f, "datagrams of n{node} are blocked, streams pass")

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use treewarden_cluster::membership::{Config, Event, MemberInfo, State};
+use treewarden_cluster::membership::{Config, Event, Machine, MemberInfo, State};
 use treewarden_cluster::partition::PartitionPolicy;
 
 use super::process::Process;
@@ -122,15 +122,7 @@ impl World {
     /// Gives all running members full knowledge of each other, without sending packets.
     pub fn introduce_all(&mut self) {
         let alive = self.processes.iter().filter_map(Process::alive);
-        let infos: Vec<MemberInfo> = alive
-            .map(|machine| MemberInfo {
-                id: machine.id().clone(),
-                state: State::Alive,
-                incarnation: machine.incarnation(),
-                record: machine.record().clone(),
-                since: self.now(),
-            })
-            .collect();
+        let infos: Vec<MemberInfo> = alive.map(Machine::own_info).collect();
         for node in 0..self.processes.len() {
             self.ask(node, |machine, now| machine.take_over(now, &infos));
         }
@@ -143,7 +135,7 @@ impl World {
             let number = machine.post(now, name, &payload);
             (machine.id().clone(), number)
         });
-        // A node rejects the post if it is down, pinned to an old version, or rate limited.
+        // A node rejects the post if it is down or rate limited.
         if let Some((origin, Ok(number))) = posted {
             self.truth.posted.insert((origin, number), payload.into());
         }

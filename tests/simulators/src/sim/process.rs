@@ -39,9 +39,6 @@ pub struct Process {
     pub name: NodeName,
     /// Its address.
     pub addr: SocketAddr,
-    /// The newest protocol version of the installed program, which the node's next process will
-    /// use.
-    pub wire_version_max: u8,
     /// Its fault state.
     pub condition: Condition,
     /// The machine of the current process, or of the last one.

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use treewarden_cluster::membership::wire::{VERSION_MAX, VERSION_MIN};
 use treewarden_cluster::membership::{Config, NodeId, Rng, State};
 use treewarden_cluster::partition::PartitionPolicy;
 
@@ -67,7 +66,7 @@ impl Scenario {
             gone: Vec::new(),
         };
         scenario.form(&mut rng);
-        scenario.install_and_post(&mut Rng::new(seed ^ 0x0_1d_0e));
+        scenario.post(&mut Rng::new(seed ^ 0x0_1d_0e));
         for _ in 0..3 + rng.below(8) {
             let at = SECOND + FORMING + rng.duration_below(SUFFERING);
             scenario.add_fault(at, &mut rng);
@@ -88,20 +87,8 @@ impl Scenario {
         }
     }
 
-    /// Schedules notices from random nodes. One history in three also mixes two protocol versions,
-    /// and a node's version may change at each start.
-    fn install_and_post(&mut self, rng: &mut Rng) {
-        let two_versions = rng.chance(1.0 / 3.0);
-        for node in (0..self.nodes).filter(|_| two_versions) {
-            for at in [SECOND / 2, SECOND + rng.duration_below(SUFFERING)] {
-                let version = if rng.chance(0.5) {
-                    VERSION_MIN
-                } else {
-                    VERSION_MAX
-                };
-                self.faults.push((at, Fault::Install(node, version)));
-            }
-        }
+    /// Schedules notices from random nodes.
+    fn post(&mut self, rng: &mut Rng) {
         for _ in 0..rng.below(12) {
             let at = SECOND + rng.duration_below(FORMING + SUFFERING);
             let name = ["", "", "a", "b"][rng.below(4)];

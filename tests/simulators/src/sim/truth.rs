@@ -15,16 +15,13 @@ pub struct Truth {
     pub verdicts: BTreeSet<(NodeId, DownReason)>,
     /// The greatest boot of each name.
     pub newest: BTreeMap<NodeName, NodeId>,
-    /// The newest version of the protocol that each boot reads.
-    pub reads: BTreeMap<NodeId, u8>,
     /// The payloads of posted notices, by origin and number.
     pub posted: BTreeMap<(NodeId, u64), Vec<u8>>,
 }
 
 impl Truth {
     /// Records the start of a boot.
-    pub fn begin(&mut self, id: &NodeId, wire_version_max: u8) {
-        self.reads.insert(id.clone(), wire_version_max);
+    pub fn begin(&mut self, id: &NodeId) {
         self.incarnations.insert(id.clone(), 0);
         self.newest.insert(id.name.clone(), id.clone());
     }

@@ -140,7 +140,6 @@ impl World {
             .map(|index| Process {
                 name: NodeName::new(&format!("n{index}")).expect("a short name"),
                 addr: address(index),
-                wire_version_max: config.membership.wire_version_max,
                 condition: Condition::Dead,
                 machine: None,
                 inbox: Default::default(),
@@ -292,7 +291,6 @@ impl World {
                     );
                 });
             }
-            Fault::Install(node, version) => self.processes[node].wire_version_max = version,
             Fault::Post(node, name) => self.post(node, name),
             Fault::BlockDatagrams(node) => self.network.block_datagrams(node),
             Fault::Cut(links) => self.network.cut(links),
@@ -336,10 +334,7 @@ impl World {
             metadata: Metadata::default(),
         };
         let policy = (self.config.policy)(self.config.stable_after, self.config.nodes);
-        let membership = Config {
-            wire_version_max: self.processes[node].wire_version_max,
-            ..self.config.membership.clone()
-        };
+        let membership = self.config.membership.clone();
         let machine = Machine::new(self.now, membership, identity, policy, self.rng.next_u64())
             .expect("valid settings");
         let process = &mut self.processes[node];
@@ -360,12 +355,7 @@ impl World {
     }
 
     fn begin_boot(&mut self, node: usize, id: &NodeId) {
-        let process = &self.processes[node];
-        let running = process
-            .alive()
-            .map(|machine| machine.config().wire_version_max);
-        self.truth
-            .begin(id, running.unwrap_or(process.wire_version_max));
+        self.truth.begin(id);
         if self.config.trace {
             self.trace.push(
                 self.now,

@@ -94,24 +94,16 @@ impl System {
 
     /// Returns the enabled Lifeguard extensions, or `None` for foca.
     fn lifeguard(self) -> Option<Lifeguard> {
-        let none = Lifeguard::NONE;
+        let mut lifeguard = Lifeguard::NONE;
         match self {
-            Self::Treewarden | Self::Local | Self::Wan => Some(Lifeguard::ALL),
-            Self::Swim | Self::Bare => Some(none),
-            Self::LhaProbe => Some(Lifeguard {
-                local_health: true,
-                ..none
-            }),
-            Self::LhaSuspicion => Some(Lifeguard {
-                dynamic_suspicion: true,
-                ..none
-            }),
-            Self::Buddy => Some(Lifeguard {
-                buddy: true,
-                ..none
-            }),
-            Self::Foca => None,
+            Self::Treewarden | Self::Local | Self::Wan => lifeguard = Lifeguard::ALL,
+            Self::Swim | Self::Bare => {}
+            Self::LhaProbe => lifeguard.local_health = true,
+            Self::LhaSuspicion => lifeguard.dynamic_suspicion = true,
+            Self::Buddy => lifeguard.buddy = true,
+            Self::Foca => return None,
         }
+        Some(lifeguard)
     }
 
     /// Creates a member of a cluster of `nodes` members.
@@ -122,21 +114,17 @@ impl System {
         nodes: usize,
         seed: u64,
     ) -> Box<dyn Member> {
-        let settings = match self {
+        let mut config = match self {
             Self::Local => Config::local(),
             Self::Wan => Config::wan(),
-            Self::Swim => Config {
-                suspicion_alpha: PAPER_ALPHA,
-                ..Config::lan()
-            },
             _ => Config::lan(),
         };
+        if matches!(self, Self::Swim) {
+            config.suspicion_alpha = PAPER_ALPHA;
+        }
         match self.lifeguard() {
             Some(lifeguard) => {
-                let config = Config {
-                    lifeguard,
-                    ..settings
-                };
+                config.lifeguard = lifeguard;
                 Box::new(treewarden::TreewardenMember::new(now, index, config, seed))
             }
             None => Box::new(foca::FocaMember::new(now, index, nodes, seed)),

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use treewarden_cluster::membership::wire::{Body, Packet, PacketWriter};
 use treewarden_cluster::membership::{
-    BootUid, Claim, Config, Event, Identity, Machine, MemberInfo, Metadata, NodeId, NodeName, State,
-};
+    BootUid, Claim, Config, Event, Identity, Machine, MemberInfo, Metadata, NodeId, NodeName, };
 use treewarden_cluster::partition::KeepMajority;
 
 use super::{Member, News};
@@ -59,13 +58,7 @@ impl Member for TreewardenMember {
     }
 
     fn info(&self) -> Option<MemberInfo> {
-        Some(MemberInfo {
-            id: self.machine.id().clone(),
-            state: State::Alive,
-            incarnation: self.machine.incarnation(),
-            record: self.machine.record().clone(),
-            since: Duration::ZERO,
-        })
+        Some(self.machine.own_info())
     }
 
     fn take_over(&mut self, now: Duration, members: &[MemberInfo]) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::sync::{OwnedMutexGuard, oneshot};
 
 use super::Driver;
-use crate::agent::error::CallError;
+use crate::agent::error::AgentCallError;
 use crate::agent::handle::AgentStats;
 use crate::agent::seeds::Found;
 use crate::agent::transport::DatagramTransport;
@@ -15,7 +15,7 @@ use crate::datagram::{Key, KeyError, Keyring};
 use crate::partition::LeaseAnswer;
 use crate::swim::{Candidacy, Metadata, NodeId, NodeName, canonical};
 
-pub(super) type Answer = oneshot::Sender<Result<(), CallError>>;
+pub(super) type Answer = oneshot::Sender<Result<(), AgentCallError>>;
 
 /// A request to the driver task. A caller that no longer waits for the reply is not an error.
 #[derive(Debug)]
@@ -24,7 +24,11 @@ pub(in crate::agent) enum Command {
     SetMetadata(Metadata, OwnedMutexGuard<()>, Answer),
     Down(NodeName, Answer),
     /// Posts a notice with this name and payload. The reply is the notice's number.
-    Post(String, Vec<u8>, oneshot::Sender<Result<u64, CallError>>),
+    Post(
+        String,
+        Vec<u8>,
+        oneshot::Sender<Result<u64, AgentCallError>>,
+    ),
     Leave(Answer),
     Shutdown,
     AddKey(Key, Answer),
@@ -61,18 +65,18 @@ impl<T: DatagramTransport> Driver<T> {
                 view.my_metadata_changed.send_replace(());
                 drop(view);
                 drop(turn);
-                let _ = answer.send(outcome.map_err(CallError::Refused));
+                let _ = answer.send(outcome.map_err(AgentCallError::Refused));
             }
             Command::Down(name, answer) => {
                 let outcome = self.machine.down(now, &name);
 
                 // The events update the view, which the caller may read as soon as it has the reply.
                 self.flush();
-                let _ = answer.send(outcome.map_err(CallError::Refused));
+                let _ = answer.send(outcome.map_err(AgentCallError::Refused));
             }
             Command::Post(name, payload, answer) => {
                 let outcome = self.machine.post(now, &name, &payload);
-                let _ = answer.send(outcome.map_err(CallError::Refused));
+                let _ = answer.send(outcome.map_err(AgentCallError::Refused));
             }
 
             // `run` replies to a leave only when the task stops and the port is free.
@@ -83,7 +87,7 @@ impl<T: DatagramTransport> Driver<T> {
                 }
                 // A second caller waits for the leave that is already in progress.
                 Err(_) if !self.leaving.is_empty() => self.leaving.push(answer),
-                Err(error) => drop(answer.send(Err(CallError::Refused(error)))),
+                Err(error) => drop(answer.send(Err(AgentCallError::Refused(error)))),
             },
             Command::Shutdown => self.ended = true,
 
@@ -142,8 +146,8 @@ impl<T: DatagramTransport> Driver<T> {
         change: impl FnOnce(&mut Keyring) -> Result<(), KeyError>,
     ) {
         let outcome = match &mut self.sessions {
-            Some(sessions) => change(sessions.keyring_mut()).map_err(CallError::Key),
-            None => Err(CallError::NoKeyring),
+            Some(sessions) => change(sessions.keyring_mut()).map_err(AgentCallError::Key),
+            None => Err(AgentCallError::NoKeyring),
         };
         let _ = answer.send(outcome);
     }

@@ -75,6 +75,7 @@ impl FromStr for Seed {
 /// The error for a seed that is not `address:port`, `host:port` or `file:path`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a seed must be address:port, host:port or file:path, not {text:?}")]
+#[non_exhaustive]
 pub struct SeedError {
     /// The invalid text.
     pub text: String,

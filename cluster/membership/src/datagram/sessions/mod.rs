@@ -52,6 +52,7 @@ pub enum Refusal {
 
 /// The numbers of rejected datagrams, by reason.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Refusals {
     /// See [`Refusal::Malformed`] and [`Refusal::Version`].
     pub malformed: u64,
@@ -99,7 +100,7 @@ struct Waiting {
 }
 
 /// Fills a buffer with unpredictable bytes.
-pub type Entropy = Box<dyn FnMut(&mut [u8]) + Send>;
+pub(crate) type Entropy = Box<dyn FnMut(&mut [u8]) + Send>;
 
 /// Seals and opens the datagrams of one process.
 ///
@@ -158,7 +159,7 @@ impl SecureSessions {
     }
 
     /// Returns the keyring, for a key rotation.
-    pub fn keyring_mut(&mut self) -> &mut Keyring {
+    pub(crate) fn keyring_mut(&mut self) -> &mut Keyring {
         &mut self.keyring
     }
 

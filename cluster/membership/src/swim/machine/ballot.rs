@@ -95,10 +95,9 @@ impl Machine {
             return;
         };
 
-        // An older release sends no roster, so the fingerprint of the whole view counts too.
         let header = &received.packet.header;
         let roster = received.standing.and_then(|standing| standing.roster);
-        let agrees = roster == Some(asked.roster) || header.digest == self.digest() as u32;
+        let agrees = roster == Some(asked.roster);
         let is_current = seq > asked.after_seq && asked.roster == self.roster();
         if agrees
             && is_current

@@ -15,7 +15,7 @@ use crate::swim::metadata::{Metadata, MetadataError, RECORD_BYTES_MAX, Record};
 use crate::swim::notice::NoticeError;
 use crate::swim::table::Group;
 use crate::swim::timers::Timer;
-use crate::swim::wire::{Versions, bytes_of_omission, epoch_of, record_bytes, trailing_bytes};
+use crate::swim::wire::{bytes_of_omission, epoch_of, record_bytes, trailing_bytes};
 
 /// The reason why a command was rejected. The state is unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -108,6 +108,17 @@ impl Machine {
                 Ok(())
             }
             _ => Err(CommandError::NotUp),
+        }
+    }
+
+    /// Returns this member as another one would [take it over](Self::take_over).
+    pub fn own_info(&self) -> MemberInfo {
+        MemberInfo {
+            id: self.id.clone(),
+            state: self.state(),
+            incarnation: self.incarnation,
+            record: self.record.clone(),
+            since: self.now,
         }
     }
 
@@ -270,19 +281,16 @@ impl Machine {
 
     /// Sets a record's trailing bytes to the epoch and the candidacies, as far as they fit.
     fn append_singletons(&self, record: &mut Record) {
-        // The first protocol version has no trailing bytes.
-        if self.config.versions() != Versions::FIRST {
-            let epoch = self.epoch_seen;
-            let longest_first = [
-                trailing_bytes(epoch, self.candidacies.as_deref()),
-                bytes_of_omission(epoch),
-                trailing_bytes(epoch, None),
-            ];
-            for trailing in longest_first {
-                record.unknown = trailing;
-                if record_bytes(record) <= RECORD_BYTES_MAX {
-                    return;
-                }
+        let epoch = self.epoch_seen;
+        let longest_first = [
+            trailing_bytes(epoch, self.candidacies.as_deref()),
+            bytes_of_omission(epoch),
+            trailing_bytes(epoch, None),
+        ];
+        for trailing in longest_first {
+            record.unknown = trailing;
+            if record_bytes(record) <= RECORD_BYTES_MAX {
+                return;
             }
         }
         record.unknown = [].into();
@@ -511,14 +519,11 @@ mod tests {
 
         machine.set_candidacies(Duration::ZERO, vec![candidacy]);
         assert_eq!(*machine.record().unknown, [7, 4, 0x2d, 0x29, 0x0c, 0xe4, 1]);
-        assert!(Candidacy::spares_holders(machine.record()));
         assert_eq!(published(&machine), Some(vec![candidacy]));
 
         machine.set_candidacies(Duration::ZERO, vec![candidacy; 128]);
         assert_eq!(*machine.record().unknown, [7, 1]);
         assert_eq!(published(&machine), None);
-        assert!(Candidacy::are_omitted(machine.record()));
-        assert!(!Candidacy::spares_holders(machine.record()));
     }
 
     #[test]

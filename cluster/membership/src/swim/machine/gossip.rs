@@ -34,11 +34,11 @@ pub(super) struct Extras {
 impl Machine {
     /// Returns the protocol version to use for the address `to`.
     ///
-    /// The receiver's row is used only while that member is reachable. Otherwise another boot with
-    /// an older build may be at the address. A member that is itself down receives no updates about
-    /// other members, so it uses no row.
+    /// The receiver's row is used only while that member is reachable. Otherwise another boot,
+    /// which reads other versions, may be at the address. A member that is itself down receives no
+    /// updates about other members, so it uses no row.
     pub(super) fn version_for(&self, to: SocketAddr, receiver: Option<RowIndex>) -> u8 {
-        let ours = self.config.versions();
+        let ours = Versions::SUPPORTED;
         let by_row = receiver
             .and_then(|slot| self.table.get(slot))
             .filter(|member| member.state().is_reachable() && member.record.addr == to)
@@ -61,7 +61,7 @@ impl Machine {
         let quorate = self.policy.is_advisory() || self.live_count() > self.unreachable_count();
         Header {
             version,
-            versions: self.config.versions(),
+            versions: Versions::SUPPORTED,
             from: self.id.clone(),
             phase,
             introduce,
@@ -74,8 +74,7 @@ impl Machine {
     fn standing(&self, body: &Body) -> Option<Standing> {
         // The bodies of anti-entropy leave no spare room beside the largest record.
         let is_large = matches!(body, Body::SyncRequest { .. } | Body::SyncReply { .. });
-        let is_pinned = self.config.versions() == Versions::FIRST;
-        if is_large || is_pinned || !matches!(self.life, Life::Up) {
+        if is_large || !matches!(self.life, Life::Up) {
             return None;
         }
 
@@ -114,7 +113,7 @@ impl Machine {
         extras: Extras,
     ) -> PacketWriter {
         let version = match extras.versions {
-            Some(theirs) => self.config.versions().to_speak_with(theirs),
+            Some(theirs) => Versions::SUPPORTED.to_speak_with(theirs),
             None => self.version_for(to, receiver),
         };
         let mut header = self.header(version, extras.introduce);
@@ -229,9 +228,9 @@ impl Machine {
             return; // The first member to join queues an update, which sets the timer again.
         }
         self.gossiped_at = Some(self.now);
-        for slot in self.choose_for_gossip() {
-            if self.broadcasts.is_empty() && !self.has_notices_for(slot) {
-                continue;
+        for slot in self.choose_live(self.config.gossip_fanout, None) {
+            if self.broadcasts.is_empty() && self.notices.is_empty() {
+                break;
             }
             if let Some(addr) = self.table.get(slot).map(|member| member.record.addr) {
                 self.send(addr, Some(slot), &Body::Gossip, Extras::default());

@@ -1,5 +1,19 @@
 //! The state and the main entry points of the SWIM state machine. Each submodule implements one
 //! part of the protocol.
+//!
+//! # Driving the state machine
+//!
+//! The driver of a [`Machine`] repeats these steps:
+//!
+//! 1. Call [`Machine::handle_packet`] for every datagram that has arrived, and then
+//!    [`Machine::handle_timeout`] if it is due. Packets come first, because after a pause of the
+//!    process they may refute a suspicion.
+//! 2. Send everything from [`Machine::poll_transmit`], and open a stream for everything from
+//!    [`Machine::poll_call`]. Pass the packets of streams to [`Machine::handle_stream`].
+//! 3. Pass everything from [`Machine::poll_event`] and [`Machine::poll_notice`] to the application.
+//! 4. Wait for the next datagram, or until [`Machine::poll_timeout`].
+//!
+//! Time is a [`Duration`] since any fixed instant, which must be the same for all calls.
 
 mod ballot;
 mod commands;
@@ -131,7 +145,7 @@ impl Machine {
             version: 0,
             addr: identity.addr,
             metadata: identity.metadata,
-            versions: config.versions(),
+            versions: super::wire::Versions::SUPPORTED,
             unknown: [].into(),
         };
         commands::check_record(&record)?;

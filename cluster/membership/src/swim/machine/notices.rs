@@ -3,8 +3,7 @@
 //! Each member that has a notice sends it `2 * ceil(retransmit_factor * max(1, log10(n + 1)))`
 //! times. That is twice as often as an update, because anti-entropy does not repair lost notices.
 //! Notices use the space that updates leave in any packet, so they never delay membership updates.
-//! Gossip rounds continue while a notice is queued. Notices are sent only to members whose protocol
-//! version supports them. If a round chooses other members, it adds supporting members as well.
+//! Gossip rounds continue while a notice is queued.
 //!
 //! Delivery is best effort and unordered. A member that is cut off while a notice spreads, or that
 //! joins later, never receives it. A boot receives each notice at most once, unless a copy is in
@@ -17,8 +16,8 @@ use super::{Life, Machine};
 use crate::swim::CommandError;
 use crate::swim::notice::{NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, Notice, NoticeError};
 use crate::swim::notices::{Arrival, GaveWay};
-use crate::swim::table::{Group, RowIndex};
-use crate::swim::wire::{PacketWriter, VERSION_OF_NOTICES};
+use crate::swim::table::Group;
+use crate::swim::wire::PacketWriter;
 
 /// A lower bound on the encoded size of a notice.
 const NOTICE_BYTES_LEAST: usize = 15;
@@ -48,9 +47,6 @@ impl Machine {
         if payload.len() > NOTICE_BYTES_MAX {
             let bytes = payload.len();
             return Err(NoticeError::PayloadTooLarge { bytes }.into());
-        }
-        if !self.config.versions().contain(VERSION_OF_NOTICES) {
-            return Err(NoticeError::VersionPinned.into());
         }
         let name: Arc<str> = name.into();
         if !self.notices.has_room(&self.id, &name) {
@@ -123,40 +119,9 @@ impl Machine {
         }
     }
 
-    /// Returns whether a notice is queued and any live member supports notices.
+    /// Returns whether a notice is queued, and a live member could receive it.
     pub(super) fn has_notices_to_send(&self) -> bool {
-        let live = || self.table.group(Group::Live).iter();
-        !self.notices.is_empty() && live().any(|slot| self.can_hear(*slot))
-    }
-
-    /// Returns whether a notice is queued and the member in `slot` supports notices.
-    pub(super) fn has_notices_for(&self, slot: RowIndex) -> bool {
-        !self.notices.is_empty() && self.can_hear(slot)
-    }
-
-    fn can_hear(&self, slot: RowIndex) -> bool {
-        let ours = self.config.versions();
-        self.table
-            .get(slot)
-            .is_some_and(|member| ours.to_speak_with(member.record.versions) >= VERSION_OF_NOTICES)
-    }
-
-    /// Chooses the receivers of a gossip round. If notices are queued and some receivers do not
-    /// support them, members that do are added.
-    pub(super) fn choose_for_gossip(&mut self) -> Vec<RowIndex> {
-        let mut chosen = self.choose_live(self.config.gossip_fanout, None);
-        let hearers = chosen.iter().filter(|slot| self.can_hear(**slot)).count();
-        if self.notices.is_empty() || hearers == chosen.len() {
-            return chosen;
-        }
-        let live = self.table.group(Group::Live).iter().copied();
-        let mut others: Vec<RowIndex> = live
-            .filter(|slot| self.can_hear(*slot) && !chosen.contains(slot))
-            .collect();
-        self.rng.shuffle(&mut others);
-        others.truncate(self.config.gossip_fanout.saturating_sub(hearers));
-        chosen.extend(others);
-        chosen
+        !self.notices.is_empty() && !self.table.group(Group::Live).is_empty()
     }
 }
 

@@ -37,7 +37,7 @@ impl Machine {
     /// Decodes a packet. Until the [speaker](Machine::speaker) is cleared, packets to its sender
     /// use a version that the sender reads.
     pub(super) fn read(&mut self, from: SocketAddr, bytes: &[u8]) -> Result<Received, PacketError> {
-        let received = Packet::receive(self.config.versions(), bytes)
+        let received = Packet::receive(bytes)
             .and_then(|received| {
                 let sender = &received.packet.header.from;
                 if *sender == self.id {

@@ -280,10 +280,7 @@ impl Machine {
                 standing.has_former_view || downed.last_view.size <= 2
             }
             (Phase::Up, _) => {
-                // An older release does not state whether its view is provisional.
-                if standing.is_some() {
-                    downed.sponsor = Some(header.from.clone());
-                }
+                downed.sponsor = Some(header.from.clone());
                 return self.note_chance(from);
             }
         };

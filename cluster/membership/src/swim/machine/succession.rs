@@ -33,7 +33,7 @@ const DISTANCE_MAX: usize = 1 << 12;
 impl Machine {
     /// Returns the greatest known boot with this member's name, including its own. A
     /// [`rejoin`](Self::rejoin) needs a greater one.
-    pub fn boot_seen(&self) -> BootUid {
+    pub(crate) fn boot_seen(&self) -> BootUid {
         match &self.life {
             Life::Downed(downed) => self.id.boot.max(downed.boot_seen),
             _ => self.id.boot,
@@ -44,7 +44,7 @@ impl Machine {
     ///
     /// This member joins automatically when it learns that the other process is gone. If the
     /// cluster no longer mentions that process, it needs a [`rejoin`](Self::rejoin).
-    pub fn is_kept_out(&self) -> bool {
+    pub(crate) fn is_kept_out(&self) -> bool {
         matches!(&self.life, Life::Downed(downed) if downed.reason == DownReason::Replaced)
             && !self.was_member
     }

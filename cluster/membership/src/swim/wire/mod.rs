@@ -9,7 +9,7 @@
 //! item    = update | notice                     a notice from version 2 on
 //! update  = name boot:u64 tag:u8 incarnation:varint [author:name] [length:varint record] trailing
 //! record  = version:varint addr flags:u8 [stream_addr] health:u8 zone roles values [min_and_max_version:u4,u4 [epoch:varint [candidacies]] trailing]
-//! candidacies = length:varint (hash_of_singleton:u31,is_running:u1)*
+//! candidacies = length:varint (hash_of_singleton:u31,is_running:u1)* [1:u8]     the last byte follows a list that is not empty
 //! notice  = 0:u8 name boot:u64 number:varint name length:varint payload trailing
 //! ```
 //!
@@ -19,14 +19,15 @@
 //! 2. Items that begin with a 0 are notices. A packet without notices differs from version 1 only
 //!    in its first byte.
 //!
-//! A record omits the version range if its member reads only version 1. Members of version 1
-//! preserve and forward the version byte that other members add. They do the same with the epoch,
-//! which is the greatest singleton epoch that the record's member knows, and with the candidacies.
-//! If the candidacies do not fit, the record ends with a length of 1 in their place.
+//! A member sends version 1 to an address whose versions it does not know, such as a seed. A record
+//! without a version range stands for version 1 alone.
+//!
+//! The epoch is the greatest singleton epoch that the record's member knows. If the candidacies do
+//! not fit, the record ends with a length of 1 in their place.
 //!
 //! Integers are little-endian, and varints are LEB128 of at most 10 bytes. Trailing bytes of
 //! updates and records are preserved and forwarded, so that the fields of a newer version survive a
-//! path through older members. Decoding never panics, and its allocations are bounded by the
+//! path through other members. Decoding never panics, and its allocations are bounded by the
 //! packet's size. An invalid packet causes a [`PacketError`] and changes nothing.
 
 mod notice;
@@ -43,9 +44,7 @@ pub use packet::{Body, Header, Packet, PacketWriter, Phase};
 pub use primitives::PacketError;
 pub(crate) use standing::Standing;
 pub use update::record_bytes;
-pub(crate) use update::{
-    bytes_of_omission, candidacies_of, epoch_of, omits_candidacies, spares_holders, trailing_bytes,
-};
+pub(crate) use update::{bytes_of_omission, candidacies_of, epoch_of, trailing_bytes};
 pub use versions::Versions;
 
 /// The oldest version this build reads and writes.

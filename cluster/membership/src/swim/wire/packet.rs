@@ -5,7 +5,7 @@ use super::primitives::{PacketError, Reader, put_text, put_varint};
 use super::standing::Standing;
 use super::update::{ITEM_BYTES_MAX, put_update, read_update};
 use super::versions::Versions;
-use super::{BUCKETS, VERSION_MAX, VERSION_OF_NOTICES};
+use super::{BUCKETS, VERSION_OF_NOTICES};
 use crate::swim::claim::Update;
 use crate::swim::identity::NodeId;
 use crate::swim::notice::Notice;
@@ -138,25 +138,17 @@ impl Packet {
     /// # Errors
     /// Returns a [`PacketError`] if the packet is invalid or its version is not supported.
     pub fn decode(bytes: &[u8]) -> Result<Self, PacketError> {
-        Self::decode_in(Versions::up_to(VERSION_MAX), bytes)
+        Self::receive(bytes).map(|received| received.packet)
     }
 
-    /// Decodes a packet, but accepts only the versions in `read`, as an older build would.
-    ///
-    /// # Errors
-    /// Returns a [`PacketError`] if the packet is invalid or its version is not in `read`.
-    pub fn decode_in(read: Versions, bytes: &[u8]) -> Result<Self, PacketError> {
-        Self::receive(read, bytes).map(|received| received.packet)
-    }
-
-    /// Like [`decode_in`](Self::decode_in), but also returns the sender's standing.
-    pub(crate) fn receive(read: Versions, bytes: &[u8]) -> Result<Received, PacketError> {
+    /// Like [`decode`](Self::decode), but also returns the sender's standing.
+    pub(crate) fn receive(bytes: &[u8]) -> Result<Received, PacketError> {
         let mut from = Reader::new(bytes);
 
         // The first byte is the version of this packet, which determines the rest of the format.
         // The second is the range of versions that the sender reads.
         let [version, min_and_max] = from.array()?;
-        if !read.contain(version) {
+        if !Versions::SUPPORTED.contain(version) {
             return Err(PacketError::Version { version });
         }
         let versions = Versions::from_byte(min_and_max)?;

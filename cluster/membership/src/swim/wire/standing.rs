@@ -1,7 +1,6 @@
 //! The fields that follow those of a body, and describe the sender's view.
 //!
-//! Older releases skip them, and send none. The header therefore keeps its meaning, and a
-//! receiver falls back on it if the fields are missing.
+//! A packet has none if its sender is not up, or if its body belongs to anti-entropy.
 
 use super::primitives::Reader;
 
@@ -67,10 +66,34 @@ mod tests {
     use crate::swim::{BootUid, NodeId, NodeName};
 
     #[test]
+    fn standing_is_a_byte_of_flags_and_the_roster() {
+        let cases = [
+            ([true, false, false], None, &[0b1][..]),
+            ([false, true, false], None, &[0b100]),
+            (
+                [false, false, true],
+                Some(0x0403_0201),
+                &[0b1010, 1, 2, 3, 4],
+            ),
+        ];
+        for ([is_provisional, has_former_view, is_ballot], roster, expected) in cases {
+            let standing = Standing {
+                is_provisional,
+                has_former_view,
+                is_ballot,
+                roster,
+            };
+            let mut bytes = Vec::new();
+            standing.put(&mut bytes);
+            assert_eq!(bytes, expected);
+        }
+    }
+
+    #[test]
     fn standing_round_trips_and_leaves_the_packet_unchanged() {
         let header = Header {
             version: 1,
-            versions: Versions::FIRST,
+            versions: Versions::SUPPORTED,
             from: NodeId {
                 name: NodeName::new("a").unwrap(),
                 boot: BootUid(1),
@@ -87,7 +110,7 @@ mod tests {
         ];
         for body in [Body::Ping { seq: 300 }, Body::Gossip] {
             let plain = PacketWriter::new(&header, &body, 100).finish();
-            let plain = Packet::receive(Versions::FIRST, &plain).unwrap();
+            let plain = Packet::receive(&plain).unwrap();
             assert_eq!(plain.standing, None);
 
             for (is_provisional, has_former_view, roster) in standings {
@@ -98,7 +121,7 @@ mod tests {
                     roster,
                 });
                 let bytes = PacketWriter::with_standing(&header, &body, standing, 100).finish();
-                let received = Packet::receive(Versions::FIRST, &bytes).unwrap();
+                let received = Packet::receive(&bytes).unwrap();
                 assert_eq!(received.standing, standing);
                 assert_eq!(received.packet, plain.packet);
             }

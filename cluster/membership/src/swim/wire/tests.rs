@@ -20,7 +20,7 @@ fn header() -> Header {
     };
     Header {
         version: VERSION_MAX,
-        versions: Versions::up_to(VERSION_MAX),
+        versions: Versions::SUPPORTED,
         from,
         phase: Phase::Up,
         introduce: true,
@@ -41,7 +41,7 @@ fn record() -> Arc<Record> {
         version: 3,
         addr: "192.0.2.1:7946".parse().unwrap(),
         metadata,
-        versions: Versions::up_to(VERSION_MAX),
+        versions: Versions::SUPPORTED,
         unknown: [].into(),
     })
 }
@@ -387,8 +387,6 @@ fn version_1_has_no_notices_to_write_and_refuses_to_read_one() {
     let mut writer = PacketWriter::new(&header(), &Body::Gossip, 1400);
     assert!(writer.push_notice(&notice(3, 20)));
     let mut bytes = writer.finish();
-    let refused = Packet::decode_in(Versions::FIRST, &bytes);
-    assert_eq!(refused, Err(PacketError::Version { version: 2 }));
     bytes[0] = 1; // Simulate a notice in a packet of version 1.
     assert_eq!(Packet::decode(&bytes), Err(PacketError::Name));
 }
@@ -405,7 +403,7 @@ fn record_without_a_version_range_implies_version_1() {
     let first = of(Versions::FIRST, &[]);
     assert_eq!(
         record_bytes(&first) + 1,
-        record_bytes(&of(Versions::up_to(VERSION_MAX), &[]))
+        record_bytes(&of(Versions::SUPPORTED, &[]))
     );
     for record in [first, of(Versions::FIRST, &[1, 2])] {
         let bytes = packet(&Body::Gossip, &[update(Claim::Alive, Some(record.clone()))]);

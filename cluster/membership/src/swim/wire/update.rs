@@ -25,11 +25,12 @@ const TAG_WITH_RECORD: u8 = 0x80;
 
 const RECORD_HAS_STREAM_ADDR: u8 = 1;
 
-/// A flag in the byte that follows a record's candidacies. Release 0.1.6 has no such byte.
+/// The byte that follows a list of candidacies, unless that is empty. It announces that the member
+/// leaves a singleton with a younger holder. A peer may step down for a candidate that omits it.
 const SPARES_HOLDERS: u8 = 1;
 
 /// Takes the place of candidacies that do not fit. It is the length of a list whose bytes are
-/// missing, so earlier releases find no list.
+/// missing, so a reader finds no list.
 const OMITTED: u8 = 1;
 
 /// Returns the encoded size of a record in bytes.
@@ -41,7 +42,7 @@ pub fn record_bytes(record: &Record) -> usize {
 
 /// Returns the greatest epoch that the record's member knows, or 0 if it knows none.
 ///
-/// The epoch is stored in the trailing bytes, which older versions preserve and forward.
+/// The epoch is stored in the trailing bytes, which other members preserve and forward.
 pub(crate) fn epoch_of(record: &Record) -> u64 {
     Reader::new(&record.unknown).varint().unwrap_or(0)
 }
@@ -59,22 +60,6 @@ pub(crate) fn candidacies_of(record: &Record) -> Option<impl Iterator<Item = Can
             is_running: word & 1 == 1,
         })
     }))
-}
-
-/// Returns whether the record's candidacies are followed by [`SPARES_HOLDERS`].
-pub(crate) fn spares_holders(record: &Record) -> bool {
-    let mut trailing = Reader::new(&record.unknown);
-    let mut flags = || {
-        let _epoch = trailing.varint()?;
-        let _candidacies = trailing.part(RECORD_BYTES_MAX)?;
-        trailing.u8()
-    };
-    flags().is_ok_and(|flags| flags & SPARES_HOLDERS != 0)
-}
-
-/// Returns whether the record has [`OMITTED`] in place of its candidacies.
-pub(crate) fn omits_candidacies(record: &Record) -> bool {
-    *record.unknown == *bytes_of_omission(epoch_of(record))
 }
 
 /// Encodes an epoch and [`OMITTED`] as the trailing bytes of a record.

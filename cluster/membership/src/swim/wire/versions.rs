@@ -23,14 +23,11 @@ impl Versions {
         newest: 1,
     };
 
-    /// Returns the versions that this build reads up to `newest`, which is clamped to the range
-    /// from [`VERSION_MIN`] to [`VERSION_MAX`].
-    pub fn up_to(newest: u8) -> Self {
-        Self {
-            oldest: VERSION_MIN,
-            newest: newest.clamp(VERSION_MIN, VERSION_MAX),
-        }
-    }
+    /// The versions that this build reads and writes.
+    pub const SUPPORTED: Self = Self {
+        oldest: VERSION_MIN,
+        newest: VERSION_MAX,
+    };
 
     /// Returns the oldest version.
     pub fn oldest(self) -> u8 {

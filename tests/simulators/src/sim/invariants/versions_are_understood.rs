@@ -1,8 +1,7 @@
-//! Every packet has a version that its recipient supports. The recipient is the known member at the
-//! address, or the sender of the packet being answered. If neither is known, the packet has the
-//! first version.
+//! A packet has the first version, unless its recipient has announced its versions. The recipient is
+//! the known member at the address, or the sender of the packet being answered.
 //!
-//! Source: the machine's guarantees for clusters with two protocol versions.
+//! Source: the negotiation of versions in the wire format.
 
 use treewarden_cluster::membership::wire::VERSION_MIN;
 
@@ -20,14 +19,8 @@ impl Invariant for VersionsAreUnderstood {
         let newer = step.sent.iter().filter(|sent| sent.bytes[0] > VERSION_MIN);
         for transmit in newer {
             let version = transmit.bytes[0];
-            let at_address = step
-                .rows
-                .iter()
-                .filter(|row| row.record.addr == transmit.to);
-            let asked = step.received.map(|packet| &packet.header.from);
-            let meant = at_address.map(|row| &row.id).chain(asked);
-            let reads = |id| step.truth.reads.get(id).copied().unwrap_or(VERSION_MIN);
-            if !meant.map(reads).any(|newest| newest >= version) {
+            let is_known = step.rows.iter().any(|row| row.record.addr == transmit.to);
+            if !is_known && step.received.is_none() {
                 return Err(format!("version {version} to {}", transmit.to));
             }
         }
