@@ -107,7 +107,7 @@ async fn greetings(node: &Node, but: &str) -> Result<String, Failure> {
     }
     let mut answers = Vec::new();
     for greeter in groups.members::<Greet>("greeters") {
-        let greeting = greeter.request(Greet).timeout(Duration::from_secs(5));
+        let greeting = greeter.ask(Greet).timeout(Duration::from_secs(5));
         answers.push(greeting.await?);
     }
     Ok(answers.join(", "))

@@ -2,7 +2,7 @@
 //!
 //! HKDF-SHA256 (RFC 5869) derives two values of 32 bytes, with the cluster's name as the salt: the
 //! gossip key, and the seed of the CA's Ed25519 key. Every node thus has the same CA, and issues its
-//! own certificate for a random key. Nodes of different releases must derive the same values.
+//! own certificate for a random key. The derivation is part of the protocol, so it must not change.
 
 use std::fmt;
 

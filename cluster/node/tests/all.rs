@@ -17,10 +17,10 @@ mod node;
 mod node_file;
 mod operations;
 mod partition_by_lease;
-mod released;
 mod released_files;
 mod secrets;
 mod singleton;
+mod wire;
 
 use treewarden_test_support::lease_server as server;
 

@@ -7,7 +7,7 @@ use tokio::runtime::Builder;
 use treewarden_certs::Authority;
 use treewarden_cluster::{
     Node, NodeConfig, NodeError,
-    agent::{Agent, AgentConfig, AgentError, CallError, Gate, Preset},
+    agent::{Agent, AgentCallError, AgentConfig, AgentError, Gate, Preset},
     node::Key,
     remote::{LinkConfig, LinkConfigError},
     singleton::SingletonConfig,
@@ -61,7 +61,7 @@ async fn dropped_node_releases_its_ports_immediately() {
         leftovers.push((node.agent().clone(), node.groups(), election));
     }
     for (agent, ..) in leftovers {
-        assert_eq!(soon(agent.stats()).await, Err(CallError::Stopped));
+        assert_eq!(soon(agent.stats()).await, Err(AgentCallError::Stopped));
     }
 }
 
@@ -102,12 +102,10 @@ async fn longest_names_and_largest_limits_work_and_a_longer_name_is_refused() {
     }
     let system = System::new("a");
     let start = |cluster_bytes| {
-        let unlimited = LinkConfig {
-            queue_bytes_max: usize::MAX,
-            handshakes_max: usize::MAX,
-            close_timeout: Duration::MAX,
-            ..LinkConfig::default()
-        };
+        let mut unlimited = LinkConfig::default();
+        unlimited.queue_bytes_max = usize::MAX;
+        unlimited.handshakes_max = usize::MAX;
+        unlimited.close_timeout = Duration::MAX;
         let config = NodeConfig::new("c".repeat(cluster_bytes), "n".repeat(64));
         let config = config.key(key()).plaintext_links_on_loopback();
         Node::start(&system, config.links(unlimited))

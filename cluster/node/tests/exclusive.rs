@@ -26,12 +26,10 @@ fn elect(node: &Node, server: &Arc<impl Lease + 'static>) -> SingletonElection {
 }
 
 fn elect_for(node: &Node, server: &Arc<impl Lease + 'static>, ttl: Duration) -> SingletonElection {
-    let at_once = SingletonConfig {
-        settling: Duration::ZERO,
-        // These tests have no partitions, and a pause on a busy machine must not stop the work.
-        contact: LIMIT / 3,
-        ..SingletonConfig::new(MARGIN)
-    };
+    let mut at_once = SingletonConfig::new(MARGIN);
+    at_once.settling = Duration::ZERO;
+    // These tests have no partitions, and a pause on a busy machine must not stop the work.
+    at_once.contact = LIMIT / 3;
     node.singleton("work", at_once.exclusive(server.clone()).ttl(ttl))
 }
 

@@ -138,7 +138,7 @@ async fn until(node: &Node, open: usize) {
 async fn who(router: &GroupRouter<Work>, asks: usize) -> Vec<String> {
     let mut answers = Vec::new();
     for _ in 0..asks {
-        answers.push(router.request(Work::Who).timeout(SAFETY_NET).await.unwrap());
+        answers.push(router.ask(Work::Who).timeout(SAFETY_NET).await.unwrap());
     }
     answers.sort();
     answers.dedup();
@@ -169,7 +169,7 @@ async fn every_policy_reaches_all_members_and_keys_route_consistently() {
     for key in 0..20 {
         let mut answers = Vec::new();
         for router in &routers {
-            let asked = router.request_by(&key, Work::Who).timeout(SAFETY_NET);
+            let asked = router.ask_by(&key, Work::Who).timeout(SAFETY_NET);
             answers.push(asked.await.unwrap());
         }
         answers.dedup();
@@ -306,7 +306,7 @@ async fn unreachable_draining_and_cordoned_members_are_skipped() {
         refused,
         GroupRouteError::NobodyEligible(Work::Note(Note(1)))
     ));
-    let refused = router.request(Work::Who).timeout(SAFETY_NET).await;
+    let refused = router.ask(Work::Who).timeout(SAFETY_NET).await;
     assert_eq!(refused, Err(GroupAskError::NobodyEligible));
 }
 
@@ -329,7 +329,7 @@ fn ejected(router: &GroupRouter<Work>) -> Vec<String> {
 async fn failures(router: &GroupRouter<Work>, asks: usize) -> usize {
     let mut failures = 0;
     for _ in 0..asks {
-        let answer = router.request(Work::Who).timeout(SAFETY_NET).await;
+        let answer = router.ask(Work::Who).timeout(SAFETY_NET).await;
         failures += usize::from(answer.is_err());
     }
     failures
@@ -367,10 +367,7 @@ async fn failing_member_is_ejected_per_router_and_readmitted() {
     let counts = patient.broadcast(Work::Note(Note(1))).await;
     assert_eq!((counts.told, counts.missed), (2, 1));
     for key in 0..20 {
-        let answer = patient
-            .request_by(&key, Work::Who)
-            .timeout(SAFETY_NET)
-            .await;
+        let answer = patient.ask_by(&key, Work::Who).timeout(SAFETY_NET).await;
         assert_ne!(answer.unwrap(), "c");
     }
     // A member returns when it is readmitted, or when its ejection expires.
@@ -453,7 +450,7 @@ async fn gather_awaits_first_quorum_or_all_and_lists_failures() {
     let (_c, on_c) = start("c", "south", &[&a, &b]).await;
     until(&a, 3).await;
     let router = a.groups().router::<Work>("workers", Routing::RoundRobin);
-    let gather = |timeout| router.request_all(Work::Who).timeout(timeout);
+    let gather = |timeout| router.ask_all(Work::Who).timeout(timeout);
     let mut names = gather(SAFETY_NET).await.unwrap().answers;
     names.sort();
     assert_eq!(names, ["a", "b", "c"], "in all zones");
@@ -485,7 +482,7 @@ async fn gather_awaits_first_quorum_or_all_and_lists_failures() {
     on_b.stop();
     let nobody = a.groups().router::<Work>("nobody", Routing::RoundRobin);
     let too_few = nobody
-        .request_all(Work::Who)
+        .ask_all(Work::Who)
         .timeout(SAFETY_NET)
         .await
         .unwrap_err();
@@ -503,7 +500,7 @@ impl Actor for Asker {
         if let Work::Who(reply) = msg {
             let others = self
                 .0
-                .request_all(Work::Who)
+                .ask_all(Work::Who)
                 .timeout(SAFETY_NET)
                 .quorum(2)
                 .await;
@@ -553,7 +550,7 @@ async fn recycled_local_member_keeps_its_keys_and_gets_broadcasts() {
 
     let router = node.groups().router::<Work>("workers", Routing::RoundRobin);
     let mut key = 0_u64;
-    while router.request_by(&key, Work::Who).await.unwrap() != "recycled" {
+    while router.ask_by(&key, Work::Who).await.unwrap() != "recycled" {
         key += 1;
     }
     host.renew();

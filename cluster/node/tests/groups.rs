@@ -62,13 +62,7 @@ async fn until(node: &Node, what: &str, is_so: impl Fn(&Node) -> bool) {
 async fn names(node: &Node, group: &str) -> Vec<String> {
     let mut names = Vec::new();
     for member in node.groups().members::<Greet>(group) {
-        names.push(
-            member
-                .request(Greet::Name)
-                .timeout(SAFETY_NET)
-                .await
-                .unwrap(),
-        );
+        names.push(member.ask(Greet::Name).timeout(SAFETY_NET).await.unwrap());
     }
     names.sort();
     names
@@ -123,7 +117,7 @@ async fn name_has_one_holder_and_is_freed_when_the_holder_stops() {
     );
     let found = b.groups().find::<Greet>("board").unwrap();
     assert_eq!(
-        found.request(Greet::Name).timeout(SAFETY_NET).await,
+        found.ask(Greet::Name).timeout(SAFETY_NET).await,
         Ok("a".into())
     );
     on_a.stop();

@@ -156,6 +156,8 @@ fn later_preset_replaces_only_the_preset_of_a_file() {
 
 #[test]
 fn file_is_equivalent_to_the_builder() {
+    let mut window = StabilityWindow::new(Duration::from_secs(9));
+    window.restless = OnFlapping::DownAll;
     let folder = Folder::new("same");
     let key = fs::read_to_string(folder.0.join("certs/gossip.key")).unwrap();
     let head = "cluster = \"prod\"\nnode = \"a\"\n";
@@ -231,12 +233,9 @@ fn file_is_equivalent_to_the_builder() {
             NodeConfig::new("prod", "a")
                 .membership(Config::lan())
                 .policy(
-                    KeepMajority::new(StabilityWindow {
-                        stable_after: Duration::from_secs(9),
-                        restless: OnFlapping::DownAll,
-                    })
-                    .of_two(OfTwo::KeepOldest)
-                    .role("r"),
+                    KeepMajority::new(window)
+                        .of_two(OfTwo::KeepOldest)
+                        .role("r"),
                 ),
         ),
         (

@@ -153,7 +153,7 @@ async fn a_node_that_drains_answers_what_it_was_asked_and_then_leaves() {
     assert!(!draining.is_finished(), "an ask is in hand");
     to_b.tell(Desk::Open).await.unwrap();
     assert_eq!(soon(asking).await.unwrap(), Ok(42));
-    assert_eq!(soon(draining).await.unwrap(), Drained { asks_left: 0 });
+    assert_eq!(soon(draining).await.unwrap().asks_left, 0);
     let reason = soon(async {
         loop {
             if let Some(Event::MemberDown { reason, .. }) = events.next().await {
@@ -172,7 +172,7 @@ async fn a_node_that_drains_waits_no_longer_than_it_was_told_to() {
     let asking = tokio::spawn(async move { to_b.ask(Desk::Ask).await });
     wait_for_asks_in_hand(&b, 1).await;
     let drained = soon(b.retire(Duration::from_millis(50))).await;
-    assert_eq!(drained, Drained { asks_left: 1 });
+    assert_eq!(drained.asks_left, 1);
     assert!(soon(asking).await.unwrap().is_err());
 }
 
@@ -200,7 +200,7 @@ async fn a_node_that_drains_does_the_work_of_its_singletons_until_it_leaves() {
     assert_eq!(soon(asking).await.unwrap(), Ok(42));
     assert_eq!(soon(election.next()).await, Some(SingletonCommand::Stop));
     election.stopped();
-    assert_eq!(soon(draining).await.unwrap(), Drained { asks_left: 0 });
+    assert_eq!(soon(draining).await.unwrap().asks_left, 0);
 }
 
 #[tokio::test]
@@ -229,7 +229,7 @@ async fn retiring_node_answers_an_ask_that_arrives_during_its_handover() {
         tokio::join!(late.ask(Desk::Ask), open_after_the_announcement).0
     };
     let (drained, answer) = soon(async { tokio::join!(a.retire(Duration::MAX), ask) }).await;
-    assert_eq!((answer, drained), (Ok(42), Drained { asks_left: 0 }));
+    assert_eq!((answer, drained.asks_left), (Ok(42), 0));
 }
 
 #[tokio::test]
@@ -254,7 +254,7 @@ async fn retiring_node_that_is_never_idle_answers_its_last_asks() {
     };
     let retiring = a.retire(Duration::from_secs(6));
     let (drained, ()) = soon(async { tokio::join!(retiring, open_after_the_announcement) }).await;
-    assert_eq!(drained, Drained { asks_left: 0 });
+    assert_eq!(drained.asks_left, 0);
     assert_eq!(soon(asking).await.unwrap(), Ok(42));
 }
 
@@ -282,10 +282,9 @@ async fn cancelled_leave_restarts_the_singletons() {
 
 /// Returns a configuration without a settling period, which tolerates pauses on a busy machine.
 fn at_once() -> SingletonConfig {
-    SingletonConfig {
-        settling: Duration::ZERO,
-        ..SingletonConfig::new(SAFETY_NET)
-    }
+    let mut config = SingletonConfig::new(SAFETY_NET);
+    config.settling = Duration::ZERO;
+    config
 }
 
 #[tokio::test]

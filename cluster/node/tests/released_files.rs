@@ -17,7 +17,7 @@ use treewarden_cluster::{
     membership::{Config, Lifeguard, Metadata},
     node::{Preset, Rejoin, Seed},
     partition::{
-        DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, Restless,
+        DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, OnFlapping,
         StabilityWindow, StaticQuorum,
     },
     remote::LinkConfig,
@@ -28,6 +28,19 @@ const GOSSIP_KEY: &str = "52a4e721385fb7e3d76fc997852b2fce9081f3932d8371e4a6e23e
 
 fn released() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/0.1.0/files")
+}
+
+fn copy_directory(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap() {
+        let entry = entry.unwrap();
+        let copy = to.join(entry.file_name());
+        if entry.path().is_dir() {
+            copy_directory(&entry.path(), &copy);
+        } else {
+            fs::copy(entry.path(), copy).unwrap();
+        }
+    }
 }
 
 /// Builds the configuration that `node.toml` describes.
@@ -52,7 +65,6 @@ fn node_a(dir: &Path) -> NodeConfig {
     membership.leave_linger = Duration::from_secs(3);
     membership.packet_bytes_max = 1300;
     membership.members_max = 1000;
-    membership.wire_version_max = 1;
     membership.lifeguard = Lifeguard::NONE;
     let mut links = LinkConfig::default();
     links.window.messages = 100;
@@ -69,10 +81,8 @@ fn node_a(dir: &Path) -> NodeConfig {
     links.backoff_min = Duration::from_millis(60);
     links.backoff_max = Duration::from_secs(4);
     links.close_timeout = Duration::from_secs(1);
-    let patience = StabilityWindow {
-        stable_after: Duration::from_secs(9),
-        restless: Restless::DownAll,
-    };
+    let mut patience = StabilityWindow::new(Duration::from_secs(9));
+    patience.restless = OnFlapping::DownAll;
     let majority = KeepMajority::new(patience).of_two(OfTwo::KeepOldest);
     NodeConfig::new("prod", "a")
         .preset(Preset::Wan)
@@ -157,7 +167,17 @@ async fn tried(config: NodeConfig, expected: &BTreeSet<SocketAddr>) {
 
 #[tokio::test]
 async fn files_of_release_780f076_are_read_with_the_same_meaning() {
-    let dir = released();
+    let directory = treewarden_test_support::temp_dir();
+    let dir = directory.path().to_owned();
+    copy_directory(&released(), &dir);
+
+    // The file has every setting of its release. One of them no longer exists, and must be removed.
+    let node_file = dir.join("node.toml");
+    let error = NodeConfig::from_file(&node_file).unwrap_err().to_string();
+    assert!(error.contains("membership.wire_version_max"), "{error}");
+    let text = fs::read_to_string(&node_file).unwrap();
+    fs::write(&node_file, text.replace("wire_version_max = 1\n", "")).unwrap();
+
     let read = |name: &str| NodeConfig::from_file(dir.join(name)).unwrap();
     assert_eq!(
         format!("{:?}", read("node.toml")),
@@ -203,12 +223,7 @@ async fn files_of_release_780f076_are_read_with_the_same_meaning() {
     tried(read("node.toml"), &seeds.into()).await;
 
     // The release's CA can issue a certificate for an additional node.
-    let directory = treewarden_test_support::temp_dir();
-    let scratch = directory.path().to_owned();
-    for file in fs::read_dir(dir.join("certs")).unwrap() {
-        let file = file.unwrap();
-        fs::copy(file.path(), scratch.join(file.file_name())).unwrap();
-    }
+    let scratch = dir.join("certs");
     let plan = certs::Plan {
         dir: scratch.clone(),
         cluster: None,

@@ -73,10 +73,8 @@ async fn start(name: &str, role: &str, seeds: &[&Node], log: &Log) -> Node {
         .seeds(seeds.iter().map(|seed| seed.local_addr()));
     let node = Node::start(&system, config).await.unwrap();
     // These tests have no partitions, and a pause on a busy machine must not stop the work.
-    let config = SingletonConfig {
-        contact: LIMIT / 3,
-        ..SingletonConfig::new(MARGIN)
-    };
+    let mut config = SingletonConfig::new(MARGIN);
+    config.contact = LIMIT / 3;
     let mut election = node.singleton("work", config.role("worker"));
     let name = name.to_owned();
     let log = log.clone();
@@ -235,10 +233,8 @@ async fn work_that_has_stopped_on_its_own_begins_again() {
 async fn work_does_not_begin_once_a_leave_has_found_none() {
     const PAUSE: Duration = Duration::from_millis(100);
     let node = test_node::start("a", &[]).await;
-    let at_once = SingletonConfig {
-        settling: Duration::ZERO,
-        ..SingletonConfig::new(LIMIT)
-    };
+    let mut at_once = SingletonConfig::new(LIMIT);
+    at_once.settling = Duration::ZERO;
     let mut election = node.singleton("work", at_once);
 
     // The first poll starts the check of the contact, so the second one could begin the work.

@@ -14,7 +14,7 @@ use treewarden_runtime::{MessageContext, Reply, plumbing::routing::AskTerms};
 use super::ClusterRef;
 use crate::remote::{RemoteAskError, RemoteMessage};
 
-/// A request to a local or remote actor, created by [`ClusterRef::request`]. Nothing is sent before
+/// A request to a local or remote actor, created by [`ClusterRef::ask`]. Nothing is sent before
 /// it is awaited.
 ///
 /// Without a timeout or deadline, the ask waits until the reply arrives or becomes impossible.
@@ -28,7 +28,7 @@ pub struct ClusterAsk<'a, M, T, F> {
 
 impl<M: RemoteMessage> ClusterRef<M> {
     /// Creates a request. `question` builds the message around a [`Reply`]. See [`ClusterAsk`].
-    pub fn request<T, F>(&self, question: F) -> ClusterAsk<'_, M, T, F>
+    pub fn ask<T, F>(&self, question: F) -> ClusterAsk<'_, M, T, F>
     where
         T: Send + 'static,
         F: FnOnce(Reply<T>) -> M,

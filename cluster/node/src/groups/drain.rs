@@ -6,9 +6,6 @@
 //!    has the announcement, and its earlier messages have reached the mailbox. If the whole node
 //!    leaves, the member's references also stop accepting messages for it.
 //! 3. The mailbox closes, and the actor works it off.
-//!
-//! A node of release 0.1.6 or earlier knows neither the group nor the request, and gets
-//! [`GRACE_PERIOD`] instead.
 
 use std::{
     future::pending,
@@ -56,9 +53,6 @@ const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long a node that leaves waits for its members, if messages wait on this node.
 const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The time for the messages of a node that cannot confirm them.
-const GRACE_PERIOD: Duration = Duration::from_millis(250);
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -223,8 +217,7 @@ async fn deliver_accepted(
     links.deliver_accepted(node, names, awaiting).await;
 }
 
-/// Returns whether the actor's node confirms that it holds `name` and is not stopping. A node of an
-/// earlier release cannot.
+/// Returns whether the actor's node confirms that it holds `name` and is not stopping.
 pub(super) fn is_serving<'a>(
     directory: &'a Directory,
     name: &'a str,
@@ -236,9 +229,6 @@ pub(super) fn is_serving<'a>(
         };
         if links.id() == *node {
             return directory.with(|state| state.is_serving(name, target));
-        }
-        if directory.with(|state| state.without_flush.contains(node)) {
-            return false;
         }
 
         let there = links.remote::<Request>(node, TARGET).on(Lane::Control);
@@ -253,9 +243,6 @@ pub(super) fn is_serving<'a>(
             .context(MessageContext::new())
             .run()
             .await;
-        if let Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) = answer {
-            note_without_flush(directory, node);
-        }
         answer == Ok(true)
     })
 }
@@ -290,15 +277,6 @@ async fn flush_member(
     names: Option<&[String]>,
     extent: Extent,
 ) {
-    // A node that cannot confirm has no buffers either.
-    let grace_period = match extent {
-        Extent::Arrival | Extent::Replies => GRACE_PERIOD,
-        Extent::Buffers => Duration::ZERO,
-    };
-    if directory.with(|state| state.without_flush.contains(member)) {
-        return sleep(grace_period).await;
-    }
-
     let is_reachable = || directory.with(|state| state.replica.is_reachable(member));
     loop {
         let node = links.id();
@@ -326,10 +304,6 @@ async fn flush_member(
         };
 
         match answer {
-            Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) => {
-                note_without_flush(directory, member);
-                return sleep(grace_period).await;
-            }
             // The link has reached a limit of one of the two nodes. A later request can succeed.
             Err(
                 RemoteAskError::NotOpened(_)
@@ -344,15 +318,6 @@ async fn flush_member(
         }
         sleep(RETRY_INTERVAL).await;
     }
-}
-
-pub(super) fn note_without_flush(directory: &Directory, member: &NodeId) {
-    directory.with(|state| {
-        let replica = &state.replica;
-        let stays = |other: &NodeId| other != member && replica.is_reachable(other);
-        state.without_flush.retain(stays);
-        state.without_flush.push(member.clone());
-    });
 }
 
 /// Like [`flush`], but a member that hangs delays the stop only by [`CONFIRMATION_TIMEOUT`]. While

@@ -43,6 +43,7 @@ impl fmt::Display for Address {
 
 /// The result of a lookup: an address, and the known state of its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Found {
     /// The location of the actor.
     pub address: Address,

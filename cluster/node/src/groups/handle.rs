@@ -52,9 +52,6 @@ pub(super) struct State {
     pub(super) replica: Replica,
     /// The local actors that are exposed or have had entries, by target.
     locals: HashMap<String, Local>,
-    /// The members that do not know the [flush](drain) request. They would count each further one as
-    /// misdirected, and raise an alert.
-    pub(super) without_flush: Vec<NodeId>,
     /// The number of leaves and shutdowns that have [announced](drain::Leaving) this node's stop.
     leaves: usize,
     /// The singleton trees that run on this node.
@@ -159,7 +156,6 @@ impl Directory {
             state: Mutex::new(State {
                 replica,
                 locals: HashMap::new(),
-                without_flush: Vec::new(),
                 leaves: 0,
                 singleton_trees: Vec::new(),
                 singletons: HashMap::new(),
@@ -297,7 +293,7 @@ impl Directory {
 /// // On any node:
 /// let everybody: Vec<ClusterRef<Words>> = groups.members("workers");
 /// if let Some(board) = groups.find::<Words>("board") {
-///     let count = board.request(|reply| Words::Count("one two".into(), reply)).timeout(Duration::from_secs(1)).await?;
+///     let count = board.ask(|reply| Words::Count("one two".into(), reply)).timeout(Duration::from_secs(1)).await?;
 /// }
 /// # Ok(())
 /// # }
@@ -560,7 +556,7 @@ impl ClusterGroups {
     /// // Once the update from `b` has reached `a`:
     /// let mut sum = 0;
     /// for counter in a.groups().members("counters") {
-    ///     sum += counter.request(Msg::Total).await?;
+    ///     sum += counter.ask(Msg::Total).await?;
     /// }
     /// assert_eq!(sum, 3);
     /// # Ok(())

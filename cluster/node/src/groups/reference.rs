@@ -1,13 +1,13 @@
 //! [`ClusterRef`], a reference to an actor on any node of the cluster.
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{fmt, sync::Arc};
 
 use treewarden_runtime::{
-    ActorRef, Deliver, Recipient, RecipientTell, Reply, Tell, TellError, plumbing::DirectTell,
+    ActorRef, Deliver, Recipient, RecipientTell, Tell, TellError, plumbing::DirectTell,
 };
 
 use super::entry::Address;
-use crate::remote::{RemoteAskError, RemoteMessage, RemoteRef, RemoteTell, RemoteTellError};
+use crate::remote::{RemoteMessage, RemoteRef, RemoteTell, RemoteTellError};
 
 /// A reference to a local or remote actor that was found by name or in a group.
 ///
@@ -56,24 +56,6 @@ impl<M: RemoteMessage> ClusterRef<M> {
                 let tell = DirectTell::new(actor.tell(message), RemoteTell::cancel);
                 tell.await.map_err(ClusterTellError::Remote)
             }
-        }
-    }
-
-    /// Sends a request and waits at most `timeout` for the reply. See [`ActorRef::ask`] and
-    /// [`RemoteRef::ask`].
-    ///
-    /// # Errors
-    ///
-    /// See [`RemoteAskError`]. The errors of a local ask are wrapped in [`RemoteAskError::Ask`].
-    #[deprecated(since = "0.1.2", note = "use `request(question).timeout(timeout)`")]
-    pub async fn ask<T, F>(&self, timeout: Duration, question: F) -> Result<T, RemoteAskError>
-    where
-        T: Send + 'static,
-        F: FnOnce(Reply<T>) -> M + Send + Unpin,
-    {
-        match self {
-            Self::Local(actor) => Ok(actor.ask(question).timeout(timeout).await?),
-            Self::Remote(actor) => actor.ask(question).timeout(timeout).await,
         }
     }
 

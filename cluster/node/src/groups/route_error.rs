@@ -7,6 +7,7 @@ use crate::remote::RemoteAskError;
 
 /// The error of a tell through a router. It contains the message, which was not sent.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum GroupRouteError<M> {
     /// No member is eligible: the group is empty, or all members are unreachable, draining, stopped
     /// or ejected.
@@ -40,8 +41,9 @@ impl<M> fmt::Debug for GroupRouteError<M> {
 
 /// The reason why an ask through a router has no reply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum GroupAskError {
-    /// No member is eligible, or in a [gather](super::GroupRouter::request_all), this member is
+    /// No member is eligible, or in a [gather](super::GroupRouter::ask_all), this member is
     /// not. The message was not created.
     #[error("{}", NO_MEMBER)]
     NobodyEligible,

@@ -46,8 +46,6 @@ pub(crate) struct Delta {
 impl Delta {
     /// Creates a delta without changes, which follows a whole set in the same message. It announces
     /// the version at which the receiver has all entries again.
-    ///
-    /// Earlier releases treat it as a gap, and request the changes up to that version.
     pub(super) fn announcement(node: NodeId, version: u64) -> Self {
         Self {
             node,

@@ -319,9 +319,6 @@ impl NodeConfig {
 
     /// Sets how many names and group memberships this node can own in total, from 1 to 1,000,000.
     /// The default is 250,000. Every member keeps a replica of them in memory.
-    ///
-    /// Nodes up to release 0.1.5 accept only 4,096 entries of another node. Upgrade all nodes before
-    /// one exceeds that number.
     pub fn directory_entries_max(mut self, entries: usize) -> Self {
         self.directory_entries_max = entries;
         self
@@ -486,8 +483,8 @@ impl NodeConfig {
             self.lease.get_or_insert(Arc::new(lease));
         }
 
-        let defaults = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
-        let mut policy = self.policy.unwrap_or(defaults.policy);
+        let mut config = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
+        let mut policy = self.policy.unwrap_or(config.policy);
 
         // `Admitting` must be the outer wrapper, because `Advisory` does not forward `admits`.
         if let Some(dispensable) = self.dispensable {
@@ -498,17 +495,15 @@ impl NodeConfig {
             policy = Box::new(Admitting { policy, admission });
         }
 
-        AgentConfig {
-            advertise: self.advertise,
-            seeds: self.seeds,
-            security: Security::Keyring(keyring),
-            membership: self.membership.unwrap_or(defaults.membership),
-            policy,
-            lease: self.lease,
-            rejoin: self.rejoin.unwrap_or(defaults.rejoin),
-            metadata,
-            ..defaults
-        }
+        config.policy = policy;
+        config.advertise = self.advertise;
+        config.seeds = self.seeds;
+        config.security = Security::Keyring(keyring);
+        config.membership = self.membership.unwrap_or(config.membership);
+        config.lease = self.lease;
+        config.rejoin = self.rejoin.unwrap_or(config.rejoin);
+        config.metadata = metadata;
+        config
     }
 }
 

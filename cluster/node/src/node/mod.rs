@@ -47,7 +47,7 @@ use self::{
     readiness::Readiness,
 };
 use crate::{
-    agent::{Agent, AgentHandle, CallError, Events, Incoming, SharedPort, check_runtime},
+    agent::{Agent, AgentCallError, AgentHandle, Events, Incoming, SharedPort, check_runtime},
     datagram::Keyring,
     groups::{self, ClusterGroups, Directory, Replica},
     membership::{MemberInfo, Metadata, NodeId, State, canonical},
@@ -55,7 +55,7 @@ use crate::{
         ExposeError, LinkConfig, LinkCounters, LinkIdentity, LinkKeys, Links, LinksError,
         RemoteMessage, RemoteRef,
     },
-    singleton::{Elections, SingletonElection, SingletonOptions},
+    singleton::{Elections, SingletonConfig, SingletonElection},
     topic::Topics,
     transport::{Credentials, Gate, GatedLinks, Tcp, Tls, Transport},
 };
@@ -473,7 +473,11 @@ impl Node {
 
     // Actors.
 
-    /// Makes an actor reachable from other nodes. See [`Links::expose`].
+    /// Makes an actor reachable from other nodes under a name of 1 to
+    /// [`TARGET_BYTES_MAX`](crate::remote::TARGET_BYTES_MAX) bytes.
+    ///
+    /// The name belongs to the actor's address. It survives restarts, and is released when the
+    /// address is gone. Exposing the same actor under the same name again succeeds.
     ///
     /// Use this if callers must select the node themselves. Otherwise, give the actor a cluster-wide
     /// name with [`ClusterGroups::register`](crate::groups::ClusterGroups::register).
@@ -509,12 +513,15 @@ impl Node {
         Ok(())
     }
 
-    /// Lets an exposed actor also accept another version of its messages. See
-    /// [`Links::expose_also`].
+    /// Lets the actor that is [exposed](Self::expose) as `name` also accept messages of type `W`,
+    /// which are converted with `From`.
+    ///
+    /// `W` is usually an earlier version of the actor's messages during a rolling upgrade, or a
+    /// subset of them.
     ///
     /// # Errors
     ///
-    /// See [`ExposeError`].
+    /// Returns [`ExposeError::NotExposed`] if `target` is not exposed as `name`.
     pub fn expose_also<W: RemoteMessage, M: From<W> + Send + 'static>(
         &self,
         name: &str,
@@ -523,7 +530,13 @@ impl Node {
         self.inner.links.expose_also::<W, M>(name, target)
     }
 
-    /// Removes an exposed name. See [`Links::withdraw`].
+    /// Removes a name, and returns whether it was exposed. Open channels to the actor stay open
+    /// until their senders close them, or another actor is exposed under the name.
+    ///
+    /// That actor then also gets the messages that still wait for the earlier actor's mailbox. If
+    /// the two actors have different Rust message types, those messages stay with the earlier actor.
+    /// Later messages wait for them only if their node has closed the channel in the meantime, as it
+    /// does on an unused link. Stop the earlier actor if it is stuck.
     pub fn withdraw(&self, name: &str) -> bool {
         self.inner.links.withdraw(name)
     }
@@ -590,22 +603,20 @@ impl Node {
     /// this election and has the configured role.
     ///
     /// Every candidate node calls this once for each singleton, with the same configuration, and
-    /// follows the [commands](SingletonElection::next) of the election. `config` is a
-    /// [`SingletonConfig`](crate::singleton::SingletonConfig), optionally made
-    /// [exclusive](crate::singleton::SingletonConfig::exclusive).
+    /// follows the [commands](SingletonElection::next) of the election.
     ///
     /// # Panics
     ///
     /// Panics outside a tokio runtime.
-    pub fn singleton(&self, name: &str, config: impl Into<SingletonOptions>) -> SingletonElection {
-        SingletonElection::new(&self.inner.elections, name, config.into())
+    pub fn singleton(&self, name: &str, config: SingletonConfig) -> SingletonElection {
+        SingletonElection::new(&self.inner.elections, name, config)
     }
 
     /// Like [`singleton`](Self::singleton), for work that is a supervision tree. A leave waits for
     /// it as long as the shutdown timeouts of its children allow.
     #[doc(hidden)]
-    pub fn singleton_of_tree(&self, name: &str, options: SingletonOptions) -> SingletonElection {
-        SingletonElection::for_tree(&self.inner.elections, name, options)
+    pub fn singleton_of_tree(&self, name: &str, config: SingletonConfig) -> SingletonElection {
+        SingletonElection::for_tree(&self.inner.elections, name, config)
     }
 
     /// Returns whether this node hands over its singletons in order to leave, or has left.
@@ -634,13 +645,13 @@ impl Node {
     ///
     /// # Errors
     ///
-    /// Returns a [`CallError`] if the node has already left, stopped or been declared down.
+    /// Returns a [`AgentCallError`] if the node has already left, stopped or been declared down.
     ///
     /// # Cancel safety
     ///
     /// If the future is dropped before the tells are delivered, the node stays in the cluster and
     /// restarts its singletons.
-    pub async fn leave(&self) -> Result<(), CallError> {
+    pub async fn leave(&self) -> Result<(), AgentCallError> {
         let handed_over = self.inner.elections.hand_over().await;
         let _leaving = groups::drain::Leaving::announce(&self.inner.directory).await;
         let _flush = self.inner.links.flush().await;
@@ -649,7 +660,7 @@ impl Node {
         handed_over.make_permanent();
         let mut closing = ClosingLinks(Some(&self.inner.links));
         let left = self.inner.agent.leave().await;
-        if matches!(left, Err(CallError::Refused(_))) {
+        if matches!(left, Err(AgentCallError::Refused(_))) {
             // The node was already declared down, and may rejoin.
             self.inner.elections.resume();
             closing.0 = None;
@@ -664,9 +675,11 @@ impl Node {
     /// time in reverse start order, so their times add up. Other singletons then have 10 seconds.
     /// Tells that this node has buffered for the next holder of a singleton have 10 seconds too.
     /// The tells of other nodes then have up to 10 seconds to reach this node's mailboxes.
-    /// This node's own tells have as long again by default, and a warning reports the rest; see
-    /// [`Links::shutdown`]. The leave is then gossiped for the membership's
+    /// This node's own tells have five times the links' [`close_timeout`][close], 10 seconds by
+    /// default, and a warning reports the rest. The leave is then gossiped for the membership's
     /// `leave_linger`, but for at most 10 seconds.
+    ///
+    /// [close]: crate::remote::LinkConfig::close_timeout
     ///
     /// Asks in flight in both directions fail with
     /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).

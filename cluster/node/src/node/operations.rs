@@ -7,7 +7,7 @@ use treewarden_runtime::{SystemEvent, keys};
 
 use super::{Inner, Node};
 use crate::{
-    agent::CallError,
+    agent::AgentCallError,
     groups::drain::Leaving,
     membership::{CORDON, Metadata},
 };
@@ -20,6 +20,7 @@ const RESERVE_MAX: Duration = Duration::from_secs(5);
 
 /// The result of [retiring](Node::retire) a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Drained {
     /// The number of asks from other nodes that had no reply in time. They fail with
     /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).
@@ -35,9 +36,9 @@ impl Node {
     ///
     /// # Errors
     ///
-    /// Returns a [`CallError`] if the note is too long or the node is not running. Nothing is
+    /// Returns a [`AgentCallError`] if the note is too long or the node is not running. Nothing is
     /// changed then.
-    pub async fn cordon(&self, note: &str) -> Result<(), CallError> {
+    pub async fn cordon(&self, note: &str) -> Result<(), AgentCallError> {
         self.inner.cordon(note).await
     }
 
@@ -48,8 +49,8 @@ impl Node {
     ///
     /// # Errors
     ///
-    /// Returns a [`CallError`] if the node is not running. Nothing is changed then.
-    pub async fn uncordon(&self) -> Result<(), CallError> {
+    /// Returns a [`AgentCallError`] if the node is not running. Nothing is changed then.
+    pub async fn uncordon(&self) -> Result<(), AgentCallError> {
         self.inner.uncordon().await
     }
 
@@ -81,17 +82,10 @@ impl Node {
     pub async fn retire(&self, timeout: Duration) -> Drained {
         self.inner.retire(timeout).await
     }
-
-    /// The old name of [`retire`](Self::retire). *Draining* now means moving work off a node that
-    /// stays in the cluster.
-    #[deprecated(since = "0.1.2", note = "renamed to `retire`")]
-    pub async fn drain(&self, timeout: Duration) -> Drained {
-        self.retire(timeout).await
-    }
 }
 
 impl Inner {
-    pub(super) async fn cordon(&self, note: &str) -> Result<(), CallError> {
+    pub(super) async fn cordon(&self, note: &str) -> Result<(), AgentCallError> {
         let cordon =
             |metadata: &mut Metadata| drop(metadata.values.insert(CORDON.into(), note.into()));
         self.agent.change_metadata(cordon).await?;
@@ -106,7 +100,7 @@ impl Inner {
         Ok(())
     }
 
-    pub(super) async fn uncordon(&self) -> Result<(), CallError> {
+    pub(super) async fn uncordon(&self) -> Result<(), AgentCallError> {
         if !self.is_out_of_service() {
             return Ok(());
         }

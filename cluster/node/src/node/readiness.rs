@@ -20,7 +20,7 @@ use super::{
     connectivity::{Connectivity, Join, Neighbor, Verdict},
 };
 use crate::{
-    agent::CallError,
+    agent::AgentCallError,
     membership::{CUT_OFF, DownReason, MemberInfo, Metadata, State},
     singleton::age,
 };
@@ -68,7 +68,7 @@ impl Node {
     ///
     /// # Errors
     ///
-    /// Returns [`CallError::Stopped`] if the node stops before it has joined.
+    /// Returns [`AgentCallError::Stopped`] if the node stops before it has joined.
     ///
     /// # Cancel safety
     ///
@@ -88,13 +88,13 @@ impl Node {
     /// # Ok(())
     /// # }
     /// ```
-    pub async fn joined(&self) -> Result<(), CallError> {
+    pub async fn joined(&self) -> Result<(), AgentCallError> {
         let mut has_joined = self.inner.readiness.has_joined.subscribe();
         let mut events = self.events();
         tokio::select! {
             biased;
             _ = has_joined.wait_for(|has_joined| *has_joined) => Ok(()),
-            () = async { while events.next().await.is_some() {} } => Err(CallError::Stopped),
+            () = async { while events.next().await.is_some() {} } => Err(AgentCallError::Stopped),
         }
     }
 }
@@ -180,8 +180,8 @@ fn log(verdict: &Verdict) {
     }
 }
 
-fn log_refusal(verdict: &Verdict, error: &CallError) {
-    if verdict.is_cut_off && *error != CallError::Stopped {
+fn log_refusal(verdict: &Verdict, error: &AgentCallError) {
+    if verdict.is_cut_off && *error != AgentCallError::Stopped {
         tracing::error!(
             members = ?verdict.broken, %error,
             "this node has no links to most members, but cannot report that and keeps its work; \

@@ -14,7 +14,7 @@ use treewarden_runtime::{Failure, HealthProblem, Severity, SystemEvent};
 
 use super::{Inner, link_keys};
 use crate::{
-    agent::CallError,
+    agent::AgentCallError,
     datagram::{Key, Keyring},
     membership::Metadata,
     transport::Credentials,
@@ -159,7 +159,7 @@ async fn keep_expiry_published(node: Weak<Inner>, initial_expiry: Option<Duratio
 }
 
 /// Writes the expiry of the certificate to the metadata, unless the metadata already has it.
-async fn publish_expiry(node: &Inner) -> Result<(), CallError> {
+async fn publish_expiry(node: &Inner) -> Result<(), AgentCallError> {
     let Some(ends) = node.certificate_ends() else {
         return Ok(());
     };

@@ -1,9 +1,8 @@
 //! Which members are candidates for a singleton, and the publication of this node's candidacies.
 //!
-//! A member lists its elections in its gossip record. Members up to release 0.1.5 do not, and they
-//! run a singleton if they are the oldest of all members. Such a member therefore counts as a
-//! candidate for every singleton, so that no younger member starts a second instance. The same applies
-//! to a member whose list is missing from its record, until it grants a [waiver](super::waivers).
+//! A member lists its elections in its gossip record. If the list does not fit, the member counts as
+//! a candidate for every singleton, so that no younger member starts a second instance. That lasts
+//! until it grants a [waiver](super::waivers).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,7 +12,7 @@ use tokio::sync::watch;
 use treewarden_base::task;
 
 use crate::agent::AgentHandle;
-use crate::membership::{Candidacy, Record, wire::Versions};
+use crate::membership::{Candidacy, Record};
 
 /// What a member's record states about one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,11 +45,9 @@ impl Participation {
     }
 }
 
-/// Returns whether a member may run singletons that its record cannot list, because they do not fit
-/// or because it is pinned to the first wire version. Every release supports a later one.
+/// Returns whether a member may run singletons that its record does not list.
 pub(crate) fn may_hide_singletons(record: &Record) -> bool {
-    let is_pinned = record.versions == Versions::FIRST && !only_gossips(record);
-    is_pinned || Candidacy::are_omitted(record)
+    Candidacy::all_of(record).is_none() && !only_gossips(record)
 }
 
 /// The first record of every node has a TCP address, so a member without one only gossips.
@@ -96,7 +93,7 @@ impl Candidacies {
                         singletons = count,
                         "the gossip record of this node lacks its list of singletons, so it makes \
                          way for older candidates, and younger ones need a link to it; shorten the \
-                         metadata, or use a newer wire version"
+                         metadata"
                     );
                 }
                 were_hidden = are_hidden;
@@ -151,10 +148,10 @@ impl Candidacies {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::membership::Metadata;
+    use crate::membership::{Metadata, wire::Versions};
 
     #[test]
-    fn node_of_an_earlier_release_may_run_any_singleton() {
+    fn node_without_a_list_may_run_any_singleton() {
         let addr = ([127, 0, 0, 1], 1).into();
         let participation = |version, stream_addr, trailing: &[u8]| {
             let record = Record {
@@ -164,7 +161,7 @@ mod tests {
                     stream_addr,
                     ..Metadata::default()
                 },
-                versions: Versions::up_to(2),
+                versions: Versions::SUPPORTED,
                 unknown: trailing.into(),
             };
             Participation::of(&record, Candidacy::hash("work"))

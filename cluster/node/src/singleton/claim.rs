@@ -19,9 +19,9 @@ use treewarden_base::lease::{Lease, LeaseError, Token};
 use treewarden_base::task;
 use treewarden_leases::hold::{Held, hold};
 
+use super::config::Right;
 use super::elections::ActiveWork;
 use super::machine::Machine;
-use super::options::Right;
 use super::reserve::Reserve;
 use crate::agent::AgentHandle;
 use crate::membership::NodeId;

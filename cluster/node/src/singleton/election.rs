@@ -10,10 +10,10 @@ use treewarden_base::task;
 
 use super::candidates::{Candidacies, Participation, may_hide_singletons};
 use super::claim::Claim;
+use super::config::SingletonConfig;
 use super::elections::{ActiveWork, Elections, Leaves};
 use super::line::{Candidate, Line};
 use super::machine::{Machine, SingletonCommand, Term, Voter, age};
-use super::options::SingletonOptions;
 use super::quorum_contact::{Part, QuorumContact};
 use super::reserve::Reserve;
 use super::vacancy::Vacancy;
@@ -81,10 +81,9 @@ pub struct SingletonElection {
 }
 
 impl SingletonElection {
-    pub(crate) fn new(node: &Elections, name: &str, options: SingletonOptions) -> Self {
-        let SingletonOptions { config, right } = options;
+    pub(crate) fn new(node: &Elections, name: &str, config: SingletonConfig) -> Self {
         let number = node.next_number();
-        let claim = right.map(|right| {
+        let claim = config.right().map(|right| {
             let reserve = Reserve::new(&config, right.ttl);
             Claim::new(right, reserve, (&node.cluster, name), number)
         });
@@ -123,8 +122,8 @@ impl SingletonElection {
     }
 
     /// Creates an election whose work is a supervision tree.
-    pub(crate) fn for_tree(node: &Elections, name: &str, options: SingletonOptions) -> Self {
-        let mut election = Self::new(node, name, options);
+    pub(crate) fn for_tree(node: &Elections, name: &str, config: SingletonConfig) -> Self {
+        let mut election = Self::new(node, name, config);
         election.active_trees = Some(node.active_trees.clone());
         election
     }
@@ -175,14 +174,13 @@ impl SingletonElection {
                 let participation = self.participation(member);
                 (participation != Participation::Absent).then(|| Candidate {
                     id: member.id.clone(),
-                    is_running: participation == Participation::Running,
-                    spares_holders: Candidacy::spares_holders(&member.record),
+                    participation,
                 })
             });
 
             // Behind the two oldest, a candidate that simply waits does not affect the order.
             let relevant = in_line.enumerate().filter(|(place, candidate)| {
-                *place < 2 || candidate.is_running || !candidate.spares_holders
+                *place < 2 || candidate.participation != Participation::Waiting
             });
             relevant.map(|(_, candidate)| candidate).collect()
         });
@@ -191,11 +189,16 @@ impl SingletonElection {
             // An older candidate spares only a holder that it can see. Unless a lease keeps the two
             // apart, a hidden holder takes the place in the line that the others give it.
             let is_visible = *self.candidacies.are_visible.borrow();
-            let is_hidden_holder = self.is_running && !is_visible && self.claim.is_none();
+            let participation = if !self.is_running {
+                Participation::Waiting
+            } else if is_visible || self.claim.is_some() {
+                Participation::Running
+            } else {
+                Participation::Unknown
+            };
             candidates.push(Candidate {
                 id: self.agent.id(),
-                is_running: self.is_running && !is_hidden_holder,
-                spares_holders: !is_hidden_holder,
+                participation,
             });
         }
         Line::of(candidates)
@@ -535,24 +538,6 @@ impl SingletonElection {
         if self.may_have_hidden_holder(&first) {
             return None;
         }
-        let member = self.agent.member(first.name.as_str());
-        if member.is_some_and(|member| self.participation(&member) == Participation::Unknown) {
-            // A node of an earlier release waits for every older member, candidate or not.
-            let oldest = self.agent.look_by_age(|members| {
-                let mut up = members.filter(|member| !member.state.is_down());
-                up.find(|member| self.has_role(Some(member)))
-                    .map(|member| member.id.clone())
-            })?;
-
-            // Such a node does not publish whether it runs the work. If it is the oldest member
-            // with the role, it may be running it, so no vacancy is reported.
-            return (oldest != first).then(|| {
-                format!(
-                    "{} runs an earlier release, and waits for {}; restart either",
-                    first.name, oldest.name
-                )
-            });
-        }
 
         let needs = match self.claim {
             Some(_) => "contact with a majority of the members, and the lease",
@@ -749,7 +734,6 @@ mod tests {
     use super::*;
     use crate::agent::{Agent, AgentConfig, Preset, Seed, skew};
     use crate::datagram::Key;
-    use crate::singleton::SingletonConfig;
 
     const LIMIT: Duration = Duration::from_secs(30);
 
@@ -767,10 +751,8 @@ mod tests {
         let mut forgetful = config("a");
         forgetful.events_waiting_max = 1;
         let a = Agent::start(forgetful).await.unwrap();
-        let at_once = SingletonConfig {
-            settling: Duration::ZERO,
-            ..SingletonConfig::new(LIMIT)
-        };
+        let mut at_once = SingletonConfig::new(LIMIT);
+        at_once.settling = Duration::ZERO;
         let node = Elections::new(&System::new("a"), "test", &a, false, joined());
         let mut election = SingletonElection::new(&node, "work", at_once.into());
 
@@ -811,10 +793,8 @@ mod tests {
         let mut config = AgentConfig::new("test", node, bind, key, Preset::Local);
         config.seeds = seeds.iter().map(|seed| Seed::Addr(seed.addr())).collect();
         let agent = Agent::start(config).await.unwrap();
-        let at_once = SingletonConfig {
-            settling: Duration::ZERO,
-            ..SingletonConfig::new(Duration::from_secs(8))
-        };
+        let mut at_once = SingletonConfig::new(Duration::from_secs(8));
+        at_once.settling = Duration::ZERO;
         let node = Elections::new(
             &System::new(node),
             "test",

@@ -1,5 +1,6 @@
 //! [`Line`], the order in which the candidates hold a singleton.
 
+use super::candidates::Participation;
 use super::machine::age;
 use crate::membership::NodeId;
 
@@ -7,9 +8,7 @@ use crate::membership::NodeId;
 #[derive(Clone, Debug)]
 pub(super) struct Candidate {
     pub(super) id: NodeId,
-    pub(super) is_running: bool,
-    /// Whether it [leaves the work](crate::membership::Candidacy::spares_holders) to a younger holder.
-    pub(super) spares_holders: bool,
+    pub(super) participation: Participation,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -25,11 +24,11 @@ impl Line {
     pub(super) fn of(mut candidates: Vec<Candidate>) -> Self {
         candidates.sort_by(|one, other| age(&one.id).cmp(&age(&other.id)));
 
-        // Of two holders, the younger stops. A holder also makes way for an older candidate of an
-        // earlier release, which would not wait for the margin if that holder went down.
-        let decisive = |candidate: &&Candidate| candidate.is_running || !candidate.spares_holders;
+        // Of two holders, the younger stops. A holder also makes way for an older candidate that does
+        // not publish its candidacies, because that one may be running the work.
+        let decisive = |candidate: &&Candidate| candidate.participation != Participation::Waiting;
         let holder = candidates.iter().find(decisive);
-        let holder = holder.filter(|candidate| candidate.is_running);
+        let holder = holder.filter(|candidate| candidate.participation == Participation::Running);
 
         let mut ids = candidates.iter().map(|candidate| candidate.id.clone());
         let oldest = ids.clone().next();
@@ -45,15 +44,15 @@ mod tests {
     use crate::membership::{BootUid, NodeName};
 
     #[test]
-    fn holder_stays_first_unless_an_older_one_runs_or_would_not_wait() {
-        // Each letter is a candidate, oldest first: `w`aiting, `r`unning, or of an `e`arlier release.
+    fn holder_stays_first_unless_an_older_one_runs_or_may_run() {
+        // Each letter is a candidate, oldest first: `w`aiting, `r`unning, or `u`nknown.
         let cases = [
             ("www", 0, 1),
             ("wwr", 2, 0),
             ("wrr", 1, 0),
-            ("wre", 1, 0),
-            ("ewr", 0, 1),
-            ("wer", 0, 1),
+            ("wru", 1, 0),
+            ("uwr", 0, 1),
+            ("wur", 0, 1),
         ];
         let id = |boot: u64| NodeId {
             name: NodeName::new(&format!("n{boot}")).unwrap(),
@@ -62,8 +61,11 @@ mod tests {
         for (letters, host, heir) in cases {
             let candidates = (0..).zip(letters.chars()).map(|(boot, letter)| Candidate {
                 id: id(boot),
-                is_running: letter == 'r',
-                spares_holders: letter != 'e',
+                participation: match letter {
+                    'w' => Participation::Waiting,
+                    'r' => Participation::Running,
+                    _ => Participation::Unknown,
+                },
             });
             let line = Line::of(candidates.collect());
             assert_eq!(

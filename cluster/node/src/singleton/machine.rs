@@ -9,57 +9,8 @@ use std::time::Duration;
 
 use treewarden_base::lease::Token;
 
+use super::config::SingletonConfig;
 use crate::membership::{DownReason, NodeId, State};
-
-/// The configuration of a singleton election.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SingletonConfig {
-    /// The role that a candidate needs, or `None` if it needs none.
-    pub role: Option<String>,
-    /// How long the successor waits after the previous holder was declared down, so that the
-    /// previous holder has stopped. It does not wait after a graceful leave, because the work has
-    /// stopped by then.
-    pub margin: Duration,
-    /// How long a member waits after it joins, gets the role or regains contact, so that it and all
-    /// older members know of each other.
-    pub settling: Duration,
-    /// How long the holder continues while it has not reached a majority; see
-    /// [`is_in_touch`](crate::membership::Machine::is_in_touch). After a longer pause, it continues
-    /// only if a majority and its successor confirm that it is not down, within a sixth of this time.
-    ///
-    /// It must be shorter than the margin by the time that the work needs to stop, so that the work
-    /// has stopped before a successor starts. Values below 100 milliseconds count as 100
-    /// milliseconds.
-    pub contact: Duration,
-}
-
-impl SingletonConfig {
-    /// Creates a configuration in which candidates need no role. `settling` equals `margin`,
-    /// and `contact` is three quarters of it.
-    #[must_use]
-    pub fn new(margin: Duration) -> Self {
-        Self {
-            role: None,
-            margin,
-            settling: margin,
-            contact: margin - margin / 4,
-        }
-    }
-
-    /// Restricts the candidates to members with this role.
-    #[must_use]
-    pub fn role(mut self, role: impl Into<String>) -> Self {
-        self.role = Some(role.into());
-        self
-    }
-}
-
-impl Default for SingletonConfig {
-    /// Requires no role, and has a margin of 2 seconds, which suits a LAN.
-    fn default() -> Self {
-        Self::new(Duration::from_secs(2))
-    }
-}
 
 /// A member with the role, as this machine sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -559,10 +510,9 @@ mod tests {
 
     #[test]
     fn infinite_margin_prevents_takeover() {
-        let mut member = Member(Machine::new(SingletonConfig {
-            settling: Duration::ZERO,
-            ..SingletonConfig::new(Duration::MAX)
-        }));
+        let mut config = SingletonConfig::new(Duration::MAX);
+        config.settling = Duration::ZERO;
+        let mut member = Member(Machine::new(config));
         assert_eq!(member.sees(1, &[(1, ALIVE)]), None);
         assert_eq!(member.sees(2, &[(1, DOWN)]), None);
         assert_eq!(member.sees(u32::MAX, &[(1, DOWN)]), None);

@@ -60,35 +60,22 @@
 
 mod candidates;
 mod claim;
+mod config;
 mod election;
 mod elections;
 mod line;
 mod machine;
-mod options;
 mod quorum_contact;
 mod reserve;
 mod vacancy;
 mod waivers;
 
 pub(crate) use self::candidates::may_hide_singletons;
+pub use config::SingletonConfig;
 pub use election::SingletonElection;
 pub(crate) use elections::Elections;
 pub(crate) use machine::age;
-pub use machine::{SingletonCommand, SingletonConfig, Term};
-pub use options::SingletonOptions;
+pub use machine::{SingletonCommand, Term};
 // Internal API for the simulation.
 #[doc(hidden)]
 pub use machine::{Machine, Voter};
-
-/// The old name of [`SingletonElection`].
-#[deprecated(since = "0.1.2", note = "renamed to `SingletonElection`")]
-pub type Duty = SingletonElection;
-
-// The old name. It is a re-export, because variants cannot be imported through a deprecated type
-// alias.
-#[doc(hidden)]
-pub use machine::SingletonCommand as Verdict;
-
-#[cfg(test)]
-#[expect(unused_imports, reason = "it only has to compile")]
-use self::Verdict::Begin as _;

@@ -9,7 +9,7 @@
 
 use std::time::Duration;
 
-use super::machine::SingletonConfig;
+use super::config::SingletonConfig;
 
 /// The schedule of one member's requests out of turn.
 #[derive(Debug)]

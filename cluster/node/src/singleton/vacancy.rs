@@ -6,7 +6,7 @@ use std::time::Duration;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{HealthProblem, System};
 
-use super::machine::SingletonConfig;
+use super::config::SingletonConfig;
 
 /// How long a vacancy may exceed the singleton's own waiting periods before it is reported.
 const GRACE: Duration = Duration::from_secs(10);

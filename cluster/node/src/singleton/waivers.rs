@@ -294,7 +294,6 @@ async fn send_request(
                 waivers.update(&pair, &mut |known| merge(known, &answer));
             }
         }
-        // A node of release 0.1.6 or earlier has no such endpoint, and so keeps its precedence.
         Err(error) => {
             let member = &pair.other;
             tracing::debug!(%member, %error, "failed to request the precedence for singletons");

@@ -184,10 +184,8 @@ async fn monitor_of_a_name_without_a_holder_reports_that() {
 
 #[tokio::test]
 async fn drain_gets_the_accepted_tells_of_an_actor_that_has_had_many_names() {
-    let links = LinkConfig {
-        message_bytes_max: 4096,
-        ..LinkConfig::default()
-    };
+    let mut links = LinkConfig::default();
+    links.message_bytes_max = 4096;
     let a = start_with("a", config("a").links(links)).await;
     let b = start("b", &[&a]).await;
     let options = SpawnOptions::new().mailbox(Mailbox::bounded(1));

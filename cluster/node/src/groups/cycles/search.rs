@@ -17,10 +17,9 @@ use crate::{
     groups::{
         Address, ClusterGroups,
         calls::keyed::{bucket_name, bucket_of},
-        drain::note_without_flush,
     },
     membership::NodeId,
-    remote::{Lane, OpenRefusal, Overdraft, RemoteAskError},
+    remote::{Lane, Overdraft},
 };
 
 /// The pause between two rounds is this fraction of the time since the last cycle, within the limits.
@@ -241,8 +240,7 @@ impl Search {
     /// Finds nothing on a node that does not respond. The next round tries it again.
     async fn inspect_on(&self, node: &NodeId, party: &Party) -> Findings {
         let directory = &self.groups.directory;
-        let can_respond = directory
-            .with(|state| state.replica.is_reachable(node) && !state.without_flush.contains(node));
+        let can_respond = directory.with(|state| state.replica.is_reachable(node));
         let links = directory.links();
         let Some(links) = links.filter(|links| can_respond && links.has_links(node)) else {
             return Findings::default();
@@ -257,11 +255,6 @@ impl Search {
         });
         let asking = asking.context(MessageContext::new());
         let answer = asking.timeout(REQUEST_TIMEOUT).run().await;
-
-        // This request is as old as the flush.
-        if let Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) = answer {
-            note_without_flush(directory, node);
-        }
         answer.unwrap_or_default()
     }
 }

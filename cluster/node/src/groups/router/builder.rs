@@ -80,8 +80,8 @@ impl ClusterGroups {
     ///
     /// # until_group_has(&a, "counters", 2).await;
     /// // Once the update from `b` has reached `a`, the two members take turns.
-    /// let first = router.request(Msg::Total).await?;
-    /// let second = router.request(Msg::Total).await?;
+    /// let first = router.ask(Msg::Total).await?;
+    /// let second = router.ask(Msg::Total).await?;
     /// assert_eq!(first + second, 3);
     /// # Ok(())
     /// # }

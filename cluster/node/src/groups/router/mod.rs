@@ -72,8 +72,8 @@ pub use self::builder::GroupRouterBuilder;
 /// let workers: GroupRouter<Words> = node.groups().router("workers", Routing::LeastLoaded);
 /// workers.tell(Words::Forget).await?;
 /// let second = Duration::from_secs(1);
-/// let count = workers.request(|reply| Words::Count("one two".into(), reply)).timeout(second).await?;
-/// let always_there = workers.request_by("tenant-17", |reply| Words::Count("three".into(), reply)).timeout(second).await?;
+/// let count = workers.ask(|reply| Words::Count("one two".into(), reply)).timeout(second).await?;
+/// let always_there = workers.ask_by("tenant-17", |reply| Words::Count("three".into(), reply)).timeout(second).await?;
 /// # Ok(())
 /// # }
 /// ```
@@ -88,11 +88,11 @@ struct Inner<M> {
     members: Mutex<Members<M>>,
 }
 
-/// A request to one member, created by [`GroupRouter::request`]. It is not retried; see
+/// A request to one member, created by [`GroupRouter::ask`]. It is not retried; see
 /// [`GroupAskError::is_safe_to_retry`].
 pub type GroupAsk<'a, M, T, F> = RoutedAsk<'a, M, T, F, GroupRouter<M>>;
 
-/// A request to all members in all zones, created by [`GroupRouter::request_all`].
+/// A request to all members in all zones, created by [`GroupRouter::ask_all`].
 ///
 /// An ineligible member is not asked, and counts as failed. A quorum therefore refers to all
 /// members that this node knows, including unreachable ones. During a membership change or a
@@ -149,7 +149,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
 
     /// Creates a request to the next member. An actor that asks its own group is never chosen
     /// itself.
-    pub fn request<T, F>(&self, question: F) -> GroupAsk<'_, M, T, F>
+    pub fn ask<T, F>(&self, question: F) -> GroupAsk<'_, M, T, F>
     where
         T: Send + 'static,
         F: FnOnce(Reply<T>) -> M,
@@ -158,7 +158,7 @@ impl<M: RemoteMessage> GroupRouter<M> {
     }
 
     /// Creates a request to the member that owns `key`.
-    pub fn request_by<K, T, F>(&self, key: &K, question: F) -> GroupAsk<'_, M, T, F>
+    pub fn ask_by<K, T, F>(&self, key: &K, question: F) -> GroupAsk<'_, M, T, F>
     where
         K: Hash + ?Sized,
         T: Send + 'static,
@@ -178,65 +178,17 @@ impl<M: RemoteMessage> GroupRouter<M> {
     /// # #[derive(Serialize, Deserialize)] enum Replica { Version(Reply<u64>) }
     /// # impl RemoteMessage for Replica { const NAME: &'static str = "replica"; const VERSION: u32 = 1; }
     /// # async fn run(replicas: GroupRouter<Replica>) -> Result<(), Failure> {
-    /// let versions = replicas.request_all(Replica::Version).quorum(2).timeout(Duration::from_secs(1)).await?;
+    /// let versions = replicas.ask_all(Replica::Version).quorum(2).timeout(Duration::from_secs(1)).await?;
     /// let newest = versions.answers.into_iter().max();
     /// # Ok(())
     /// # }
     /// ```
-    pub fn request_all<T, F>(&self, question: F) -> GroupGather<'_, M, T, F>
+    pub fn ask_all<T, F>(&self, question: F) -> GroupGather<'_, M, T, F>
     where
         T: Send + 'static,
         F: Fn(Reply<T>) -> M,
     {
         Gather::new(self, question)
-    }
-
-    /// Like [`request`](Self::request), with a timeout that starts when the future is first polled.
-    ///
-    /// # Errors
-    ///
-    /// See [`GroupAskError`].
-    #[deprecated(since = "0.1.2", note = "use `request(question).timeout(timeout)`")]
-    pub async fn ask<T, F>(&self, timeout: Duration, question: F) -> Result<T, GroupAskError>
-    where
-        T: Send + 'static,
-        F: FnOnce(Reply<T>) -> M + Send + Unpin,
-    {
-        ask(self, None, within(timeout), question).await
-    }
-
-    /// Like [`request_by`](Self::request_by), with a timeout that starts when the future is first
-    /// polled.
-    ///
-    /// # Errors
-    ///
-    /// See [`GroupAskError`].
-    #[deprecated(
-        since = "0.1.2",
-        note = "use `request_by(key, question).timeout(timeout)`"
-    )]
-    pub async fn ask_by<K, T, F>(
-        &self,
-        key: &K,
-        timeout: Duration,
-        question: F,
-    ) -> Result<T, GroupAskError>
-    where
-        K: Hash + Sync + ?Sized,
-        T: Send + 'static,
-        F: FnOnce(Reply<T>) -> M + Send + Unpin,
-    {
-        ask(self, Some(hash_of(key)), within(timeout), question).await
-    }
-
-    /// Like [`request_all`](Self::request_all), with a timeout that starts now.
-    #[deprecated(since = "0.1.2", note = "use `request_all(question).timeout(timeout)`")]
-    pub fn gather<T, F>(&self, timeout: Duration, question: F) -> GroupGather<'_, M, T, F>
-    where
-        T: Send + 'static,
-        F: Fn(Reply<T>) -> M,
-    {
-        self.request_all(question).timeout(timeout)
     }
 
     /// Sends a clone of `message` to every eligible member in all zones, and returns how many
@@ -305,12 +257,6 @@ impl<M: RemoteMessage> GroupRouter<M> {
         let found = members.iter().find(|member| member.address == *address);
         found.map(act).is_some()
     }
-}
-
-fn within(timeout: Duration) -> AskTerms {
-    let mut terms = AskTerms::default();
-    terms.timeout(timeout);
-    terms
 }
 
 impl<M: RemoteMessage> Routes for GroupRouter<M> {

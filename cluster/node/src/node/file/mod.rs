@@ -27,8 +27,7 @@ use crate::{
     groups::ENTRIES_CEILING,
     membership::{
         Config, Metadata, MetadataError, NodeName, PACKET_BYTES_MIN, RECORD_BYTES_MAX, Record,
-        check_record,
-        wire::{VERSION_MAX, VERSION_MIN, Versions},
+        check_record, wire::Versions,
     },
     partition::{
         DownAfter, DownAll, KeepMajority, KeepOldest, LeaseMajority, OfTwo, OnFlapping,
@@ -296,7 +295,7 @@ fn metadata(mut section: Section) -> Result<Metadata, NodeFileError> {
             stream_addr: Some(addr),
             ..metadata.clone()
         },
-        versions: Versions::up_to(VERSION_MAX),
+        versions: Versions::SUPPORTED,
         unknown: Box::default(),
     };
     if let Err(error) = check_record(&record) {
@@ -421,10 +420,6 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
     set(
         &mut config.members_max,
         section.integer("members_max", 1..=1 << 24)?,
-    );
-    set(
-        &mut config.wire_version_max,
-        section.integer("wire_version_max", VERSION_MIN..=VERSION_MAX)?,
     );
 
     let mut lifeguard = section.section_or_empty("lifeguard")?;

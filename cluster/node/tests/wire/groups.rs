@@ -1,5 +1,5 @@
-//! The directory of names and groups. A current node exchanges gossip with a replica that uses the
-//! released message types, which are copied here.
+//! The directory of names and groups. A node exchanges gossip with a scripted replica. Its message
+//! types are defined here, so that a change of the node's own types fails the test.
 
 use std::{convert::Infallible, time::Duration};
 
@@ -77,7 +77,7 @@ impl Actor for Clerk {
 struct Word;
 
 impl RemoteMessage for Word {
-    const NAME: &'static str = "released/word";
+    const NAME: &'static str = "wire/word";
     const VERSION: u32 = 1;
 }
 
@@ -93,7 +93,7 @@ impl Actor for Nobody {
 }
 
 async fn start(name: &str, seeds: &[&Node]) -> Node {
-    let config = NodeConfig::new("released", name)
+    let config = NodeConfig::new("wire", name)
         .preset(Preset::Local)
         .key(ClusterKey::from_bytes([7; 32]))
         .plaintext_links_on_loopback()
@@ -102,7 +102,7 @@ async fn start(name: &str, seeds: &[&Node]) -> Node {
 }
 
 #[tokio::test]
-async fn released_and_current_nodes_exchange_names_and_groups() {
+async fn directory_gossip_has_its_fixed_format() {
     let b = start("b", &[]).await;
     b.groups()
         .join("workers", &b.system().spawn(Nobody))
@@ -111,7 +111,7 @@ async fn released_and_current_nodes_exchange_names_and_groups() {
         .register("board", &b.system().spawn(Nobody))
         .unwrap();
 
-    // Node a emulates the release.
+    // The test takes the place of the replica of node a.
     let a = start("a", &[&b]).await;
     assert!(a.withdraw(TARGET));
     let (sender, mut told) = mpsc::unbounded_channel();

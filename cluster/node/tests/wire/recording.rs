@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, env, fmt::Write, fs, path::PathBuf};
 
-/// A file of recordings. If `TREEWARDEN_RECORD` is set, the file is rewritten instead of read. That
-/// is done once, at the release commit.
+/// A file of recordings. If `TREEWARDEN_RECORD` is set, the file is rewritten instead of read. Use
+/// that only to add recordings.
 pub(crate) struct Recording {
     path: PathBuf,
     said: BTreeMap<String, Vec<u8>>,
@@ -12,8 +12,7 @@ pub(crate) struct Recording {
 
 impl Recording {
     pub(crate) fn of(name: &str) -> Self {
-        let folder =
-            PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/0.1.0/wire");
+        let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/wire/recorded");
         let path = folder.join(name);
         let writes = env::var_os("TREEWARDEN_RECORD").is_some();
         let text = if writes {

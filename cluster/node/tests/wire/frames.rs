@@ -10,11 +10,11 @@ use treewarden_cluster::remote::{
 
 use super::recording::Recording;
 
-/// Returns the `Hello` that a released node sends.
+/// Returns the `Hello` of a dialer that offers versions 2 and 3 of the protocol.
 pub(crate) fn hello() -> Hello<'static> {
     Hello {
         protocol_min: 2,
-        protocol_max: 2,
+        protocol_max: 3,
         cluster: "prod",
         from_name: "a",
         from_boot: 1,
@@ -178,6 +178,7 @@ fn all() -> Vec<(String, Frame<'static>)> {
         OpenRefusal::UnknownTarget,
         OpenRefusal::WrongType,
         OpenRefusal::WrongVersion { takes: 2 },
+        OpenRefusal::TooManyChannels,
     ];
     let opens = opens.map(|reason| {
         (
@@ -214,7 +215,7 @@ fn all() -> Vec<(String, Frame<'static>)> {
 }
 
 #[test]
-fn frames_encode_and_decode_as_in_the_release() {
+fn frames_match_their_recording() {
     let mut recording = Recording::of("frames");
     for (name, meant) in all() {
         let recorded = recording.expect(&name, &bytes_of(&meant));
@@ -226,7 +227,7 @@ fn frames_encode_and_decode_as_in_the_release() {
 
 /// These frames have a handwritten encoding, and do not use serde.
 #[test]
-fn batched_tells_encode_and_decode_as_in_the_release() {
+fn batched_tells_have_their_fixed_bytes() {
     let frame = [
         &[15, 0, 0, 0, 1, 23][..], // length, framing, kind
         &[3, 0],                   // three messages

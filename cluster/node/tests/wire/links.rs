@@ -1,5 +1,4 @@
-//! Links between a current node and a scripted peer that follows the released protocol: the
-//! handshake, channels and replies.
+//! Links between a node and a scripted peer: the handshake, channels, replies and the shutdown.
 
 use std::{sync::Arc, time::Duration};
 
@@ -78,7 +77,7 @@ impl Peer {
         Self { stream, decoder }
     }
 
-    /// Connects to a current node, and completes the handshake.
+    /// Connects to a node, and completes the handshake.
     async fn dial(b: &Links) -> Self {
         let mut a = Peer::new(TcpStream::connect(b.local_addr()).await.unwrap());
         a.say(&Frame::Hello(hello())).await;
@@ -90,7 +89,7 @@ impl Peer {
             })
             .await;
         let welcome: Welcome = postcard::from_bytes(&body).unwrap();
-        assert_eq!(welcome.protocol, 2, "the only one that it speaks");
+        assert_eq!(welcome.protocol, 3);
         assert_eq!(theirs.len(), 40);
         a.say(&Frame::Confirm {
             proof: &proof("dialer", &said, &body),
@@ -99,23 +98,20 @@ impl Peer {
         a
     }
 
-    /// Accepts the link of a current node, and completes the handshake.
+    /// Accepts the link of a node, and completes the handshake.
     async fn accept(listener: &TcpListener) -> Self {
         let mut a = Peer::new(listener.accept().await.unwrap().0);
         let said = a
             .hear(|frame| match frame {
                 Frame::Hello(hello) => {
-                    assert!(
-                        (hello.protocol_min..=hello.protocol_max).contains(&2),
-                        "{hello:?}"
-                    );
+                    assert_eq!((hello.protocol_min, hello.protocol_max), (3, 3));
                     Some(postcard::to_vec(hello).unwrap())
                 }
                 _ => None,
             })
             .await;
         let welcome = Welcome {
-            protocol: 2,
+            protocol: 3,
             message_bytes_max: 64 << 20,
             challenge: [8; 32],
         };
@@ -191,7 +187,7 @@ enum Sum {
 }
 
 impl RemoteMessage for Sum {
-    const NAME: &'static str = "released/sum";
+    const NAME: &'static str = "wire/sum";
     const VERSION: u32 = 1;
 }
 
@@ -212,7 +208,7 @@ impl Actor for Adder {
 }
 
 #[tokio::test]
-async fn released_node_can_tell_ask_and_monitor_a_current_node() {
+async fn scripted_peer_can_tell_ask_and_monitor() {
     let b = links(id("b", 2), Location::Unknown).await;
     let system = System::new("b");
     b.expose("sum", &system.spawn(Adder(0))).unwrap();
@@ -270,11 +266,22 @@ async fn released_node_can_tell_ask_and_monitor_a_current_node() {
         })
         .await;
     assert_eq!(kind, "normal");
-    b.shutdown().await;
+
+    // The notice of a shutdown counts all messages below a marker bit, and those with a context.
+    let notice = a.hear(|frame| match *frame {
+        Frame::Credit {
+            channel: 0xffff_fffe,
+            messages,
+            bytes,
+        } => Some((messages, bytes)),
+        _ => None,
+    });
+    let (read, ()) = tokio::join!(notice, b.shutdown());
+    assert_eq!(read, (0x8000_0004, 1));
 }
 
 #[tokio::test]
-async fn current_node_sends_only_known_frames_to_a_released_node() {
+async fn node_sends_only_known_frames() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let there = Location::At(listener.local_addr().unwrap());
     let b = links(id("b", 2), there).await;
@@ -290,7 +297,7 @@ async fn current_node_sends_only_known_frames_to_a_released_node() {
             Frame::Open {
                 channel,
                 target: "sum",
-                message: "released/sum",
+                message: "wire/sum",
                 version: 1,
             } => Some(*channel),
             _ => None,
@@ -331,7 +338,7 @@ async fn current_node_sends_only_known_frames_to_a_released_node() {
 }
 
 #[tokio::test]
-async fn released_node_gets_one_refusal_for_all_messages_of_a_channel() {
+async fn each_message_to_an_unknown_name_gets_its_own_refusal() {
     let b = links(id("b", 2), Location::Unknown).await;
     let mut a = Peer::dial(&b).await;
     let channel = 1;
@@ -342,26 +349,21 @@ async fn released_node_gets_one_refusal_for_all_messages_of_a_channel() {
         version: Sum::VERSION,
     })
     .await;
-    a.hear(|frame| matches!(frame, Frame::OpenRefused { .. }).then_some(()))
-        .await;
-
-    // The sender has already failed these messages, so the new actor must not get them.
-    let system = System::new("b");
-    let adder = system.spawn(Adder(0));
-    b.expose("sum", &adder).unwrap();
     for payload in [&[0, 40], &[0, 2]] {
         a.say(&Frame::Tell { channel, payload }).await;
     }
     a.say(&Frame::Close { channel }).await;
-    a.hear(|frame| matches!(frame, Frame::Closed { .. }).then_some(()))
-        .await;
 
-    assert_eq!(adder.ask(Sum::Total).await, Ok(0));
+    let reason = OpenRefusal::UnknownTarget;
+    let refusal = Frame::OpenRefused { channel, reason };
+    for expected in [&refusal, &refusal, &Frame::Closed { channel }] {
+        a.hear(|frame| (frame == expected).then_some(())).await;
+    }
     assert_eq!(b.counters().count(LinkCount::MessagesMisdirected), 2);
 }
 
 #[tokio::test]
-async fn one_refusal_of_a_released_node_fails_all_messages_of_a_channel() {
+async fn each_refusal_fails_one_message_of_a_channel() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let b = links(id("b", 2), Location::At(listener.local_addr().unwrap())).await;
     let sum = b.remote::<Sum>(&id("a", 1), "sum");
@@ -376,7 +378,9 @@ async fn one_refusal_of_a_released_node_fails_all_messages_of_a_channel() {
             _ => None,
         };
         let channel = a.hear(open).await;
-        a.say(&Frame::OpenRefused { channel, reason }).await;
+        for _ in 0..3 {
+            a.say(&Frame::OpenRefused { channel, reason }).await;
+        }
         a
     };
     let (asked, _a) = tokio::join!(biased; sum.ask(Sum::Total).timeout(SAFETY_NET), refuse);

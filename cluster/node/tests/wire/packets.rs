@@ -1,4 +1,4 @@
-//! Membership packets, in both format versions that the release reads.
+//! Membership packets, in both format versions.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -12,11 +12,6 @@ use treewarden_cluster::{
 };
 
 use super::recording::Recording;
-
-/// Returns the format versions that the release reads.
-fn versions() -> Versions {
-    Versions::up_to(2)
-}
 
 fn who(name: &str) -> NodeName {
     NodeName::new(name).unwrap()
@@ -32,7 +27,10 @@ fn packet(version: u8, body: Body) -> Packet {
     Packet {
         header: Header {
             version,
-            versions: Versions::up_to(version),
+            versions: match version {
+                1 => Versions::FIRST,
+                _ => Versions::SUPPORTED,
+            },
             from: id("a", 1),
             phase: Phase::Up,
             introduce: false,
@@ -127,7 +125,7 @@ fn all() -> Vec<(&'static str, Packet)> {
             roles: vec!["web".into(), "jobs".into()],
             values: BTreeMap::from([("cordon".into(), "disk".into())]),
         },
-        versions: versions(),
+        versions: Versions::SUPPORTED,
         unknown: Box::default(),
     }));
     for (version, name) in [(1, "updates in version 1"), (2, "updates")] {
@@ -152,7 +150,7 @@ fn all() -> Vec<(&'static str, Packet)> {
 }
 
 #[test]
-fn packets_encode_and_decode_as_in_the_release() {
+fn packets_match_their_recording() {
     let mut recording = Recording::of("packets");
     for (name, meant) in all() {
         let mut writer = PacketWriter::new(&meant.header, &meant.body, 1400);
@@ -172,39 +170,34 @@ fn packets_encode_and_decode_as_in_the_release() {
     }
 }
 
-/// A current membership state machine receives a ping from a released member.
+/// A member that knows nothing of its seed pings it in version 1, and announces both versions.
 #[test]
-fn reply_to_a_released_member_uses_a_version_it_supports() {
-    for (name, newest) in [("ping", 2), ("ping in version 1", 1)] {
-        let (_, ping) = all().into_iter().find(|(other, _)| *other == name).unwrap();
-        let mut writer = PacketWriter::new(&ping.header, &ping.body, 1400);
-        // The sender includes its own record, as every member does on first contact.
-        let news = all().into_iter().find(|(other, _)| *other == "updates");
-        let (_, news) = news.unwrap();
-        let mut introduction = news.updates[0].clone();
-        introduction.name = who("a");
-        introduction.boot = BootUid(1);
-        let record = introduction.record.as_mut().map(Arc::make_mut);
-        record.unwrap().versions = Versions::up_to(newest);
-        assert!(writer.push(&introduction));
-        let now = Duration::from_secs(1);
-        let identity = Identity {
-            id: id("b", 2),
-            addr: "10.0.0.2:7946".parse().unwrap(),
-            metadata: Metadata::default(),
-        };
-        let policy = Box::new(KeepMajority::new(now));
-        let mut machine = Machine::new(now, Config::lan(), identity, policy, 1).unwrap();
-        let from = "10.0.0.3:7946".parse().unwrap();
-        machine.handle_packet(now, from, &writer.finish()).unwrap();
-        let mut answers = Vec::new();
-        while let Some(transmit) = machine.poll_transmit() {
-            let read = Versions::up_to(newest);
-            answers.push(Packet::decode_in(read, &transmit.bytes).expect(name).body);
-        }
-        assert!(
-            answers.contains(&Body::Ack { seq: 1000 }),
-            "{name}: {answers:?}"
-        );
-    }
+fn ping_in_version_1_is_answered_in_the_newest_common_version() {
+    let mut ping = packet(1, Body::Ping { seq: 1000 });
+    ping.header.versions = Versions::SUPPORTED;
+    let mut writer = PacketWriter::new(&ping.header, &ping.body, 1400);
+
+    // The sender includes its own record, as every member does on first contact.
+    let news = all().into_iter().find(|(name, _)| *name == "updates");
+    let mut introduction = news.unwrap().1.updates.remove(0);
+    introduction.name = who("a");
+    introduction.boot = BootUid(1);
+    assert!(writer.push(&introduction));
+
+    let now = Duration::from_secs(1);
+    let identity = Identity {
+        id: id("b", 2),
+        addr: "10.0.0.2:7946".parse().unwrap(),
+        metadata: Metadata::default(),
+    };
+    let policy = Box::new(KeepMajority::new(now));
+    let mut machine = Machine::new(now, Config::lan(), identity, policy, 1).unwrap();
+    let from = "10.0.0.3:7946".parse().unwrap();
+    machine.handle_packet(now, from, &writer.finish()).unwrap();
+
+    let mut answers = std::iter::from_fn(|| machine.poll_transmit())
+        .map(|transmit| Packet::decode(&transmit.bytes).unwrap());
+    let ack = answers.find(|answer| answer.body == Body::Ack { seq: 1000 });
+    let header = ack.expect("an ack").header;
+    assert_eq!((header.version, header.versions), (2, Versions::SUPPORTED));
 }

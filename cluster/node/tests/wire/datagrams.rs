@@ -28,7 +28,7 @@ fn courier(boot: u64) -> SecureSessions {
 
 /// Covers the handshake and a session. Each end decrypts the other's recorded datagrams.
 #[test]
-fn encrypted_datagrams_match_the_release() {
+fn encrypted_datagrams_match_their_recording() {
     let mut recording = Recording::of("datagrams");
     let now = Duration::from_secs(1);
     let at_a: SocketAddr = "10.0.0.1:7946".parse().unwrap();
@@ -52,7 +52,7 @@ fn encrypted_datagrams_match_the_release() {
 }
 
 #[test]
-fn encrypted_stream_packets_match_the_release() {
+fn encrypted_stream_packets_match_their_recording() {
     let mut recording = Recording::of("stream");
     let callers = [1; NONCE_BYTES];
     let answerers = [2; NONCE_BYTES];
