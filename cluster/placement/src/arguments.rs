@@ -10,8 +10,7 @@ use treewarden_runtime::wire::codec::{self, named};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Arguments {
     message_pack: Option<Vec<u8>>,
-    /// The only encoding that the hosts and the callers of earlier versions know.
-    pub(super) postcard: Option<Vec<u8>>,
+    postcard: Option<Vec<u8>>,
 }
 
 impl Arguments {
@@ -22,13 +21,6 @@ impl Arguments {
                 message_pack: message_pack.ok(),
                 postcard: postcard.ok(),
             }),
-        }
-    }
-
-    pub(super) fn from_postcard(bytes: Vec<u8>) -> Self {
-        Self {
-            message_pack: None,
-            postcard: Some(bytes),
         }
     }
 

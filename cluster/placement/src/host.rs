@@ -46,31 +46,25 @@ const EXITED: &str = "~exited";
 /// How long a host keeps stopping removed items before the waiting requests get their turn.
 const CLEANUP_TURN: Duration = Duration::from_secs(1);
 
-/// A request to a host.
+/// A request to a host. The order of the variants is the wire format.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Order {
-    /// Starts a child with arguments in postcard.
-    Start {
-        start: Start<Vec<u8>>,
-        reply: Reply<Result<Address, Refusal>>,
-    },
+    /// Occupies the first variant number, which the protocol does not use.
+    Reserved(Never),
     /// Stops a child manually. The reply is whether the child was running.
     Stop { id: String, reply: Reply<bool> },
-    /// Stops a child for a controller. Hosts of earlier versions cannot decode this, and are sent
-    /// [`Stop`](Self::Stop) instead.
+    /// Stops a child for a controller.
     StopInTerm {
         id: String,
         term: (String, u64),
         reply: Reply<Result<bool, Refusal>>,
     },
-    /// Starts a child. Hosts of earlier versions cannot decode this, and are sent
-    /// [`Start`](Self::Start) instead.
-    StartWith {
+    /// Starts a child.
+    Start {
         start: Start,
         reply: Reply<Result<Address, Refusal>>,
     },
-    /// Stops the children of a controller that are not among its items. Hosts of earlier versions
-    /// cannot decode this.
+    /// Stops the children of a controller that are not among its items.
     KeepOnly {
         items: BTreeSet<String>,
         term: (String, u64),
@@ -78,31 +72,23 @@ pub(super) enum Order {
     },
 }
 
+/// A type without values, which no message can be decoded as.
+#[derive(Serialize, Deserialize)]
+pub(super) enum Never {}
+
 impl RemoteMessage for Order {
     const NAME: &'static str = "treewarden/host";
     const VERSION: u32 = 1;
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Start<A = Arguments> {
+pub(super) struct Start {
     pub(super) kind: String,
     pub(super) id: String,
     pub(super) group: String,
-    pub(super) arguments: A,
+    pub(super) arguments: Arguments,
     /// The name and epoch of the requesting controller, or `None` for a manual request.
     pub(super) term: Option<(String, u64)>,
-}
-
-impl<A> Start<A> {
-    pub(super) fn with_arguments<B>(&self, arguments: B) -> Start<B> {
-        Start {
-            kind: self.kind.clone(),
-            id: self.id.clone(),
-            group: self.group.clone(),
-            arguments,
-            term: self.term.clone(),
-        }
-    }
 }
 
 /// The reason why a host did not start a child. Nothing is left running.
@@ -319,11 +305,8 @@ impl Actor for HostActor {
         let deadline = cx.message().and_then(MessageContext::deadline);
         let stage = self.stage.clone();
         let task: Execution = match order {
-            Order::Start { start, reply } => {
-                let start = start.with_arguments(Arguments::from_postcard(start.arguments.clone()));
-                self.start_in_turn(books, start, deadline, reply)
-            }
-            Order::StartWith { start, reply } => self.start_in_turn(books, start, deadline, reply),
+            Order::Reserved(never) => match never {},
+            Order::Start { start, reply } => self.start_in_turn(books, start, deadline, reply),
             Order::Stop { id, reply } => Box::pin(async move {
                 let turn = turn(&mut books, deadline, || obstacle(&stage, &id)).await;
                 // A `bool` cannot express a refusal. A refused or late request therefore drops

@@ -1,5 +1,5 @@
-//! Tests of slow hosts, hosts of an earlier version, and outdated controllers. A single node sends
-//! requests to itself over loopback.
+//! Tests of slow hosts and outdated controllers. A single node sends requests to itself over
+//! loopback.
 
 use std::{
     convert::Infallible,
@@ -15,14 +15,14 @@ use tokio::sync::Semaphore;
 use treewarden_cluster::{
     Node, groups::TOPIC_BYTES_MAX, remote::RemoteMessage, singleton::SingletonConfig,
 };
-use treewarden_runtime::{Actor, Context, Dispatcher, Failure, Reply};
+use treewarden_runtime::{Actor, Context, Dispatcher, Failure};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, Tree};
 use treewarden_test_node as test_node;
 use treewarden_test_support::{until, until_async};
 
 use super::{
     arguments::Arguments,
-    host::{Order, Refusal, Start, TARGET, host},
+    host::{Refusal, Start, host},
     kinds::Kinds,
     order::{StartError, order, order_until_known, stop, stop_in_term},
 };
@@ -131,54 +131,6 @@ async fn outdated_controller_cannot_stop_its_successors_children() {
     assert_eq!(stopped(2).await, Ok(Ok(false)));
 }
 
-/// The message format of hosts from before `StopInTerm` existed.
-#[derive(Serialize, Deserialize)]
-enum EarlierOrder {
-    Start {
-        start: Start<Vec<u8>>,
-        reply: Reply<Result<(), Refusal>>,
-    },
-    Stop {
-        id: String,
-        reply: Reply<bool>,
-    },
-}
-
-impl RemoteMessage for EarlierOrder {
-    const NAME: &'static str = Order::NAME;
-    const VERSION: u32 = Order::VERSION;
-}
-
-struct EarlierHost;
-
-impl Actor for EarlierHost {
-    type Msg = EarlierOrder;
-    type Error = Infallible;
-
-    async fn handle(
-        &mut self,
-        order: EarlierOrder,
-        _: &mut Context<Self>,
-    ) -> Result<(), Infallible> {
-        match order {
-            EarlierOrder::Start { .. } => {}
-            EarlierOrder::Stop { id, reply } => reply.send(id == "x"),
-        }
-        Ok(())
-    }
-}
-
-#[tokio::test]
-async fn stop_in_term_falls_back_to_stop_on_an_older_host() {
-    let node = node().await;
-    let host = node.system().spawn(EarlierHost);
-    node.expose(TARGET, &host).unwrap();
-    let term = ("keeper".to_owned(), 1);
-    let stopped = stop_in_term(&node, &node.id(), "x", term, LIMIT).await;
-    assert_eq!(stopped, Ok(Ok(true)));
-    assert_eq!(stop(&node, &node.id(), "y", LIMIT).await, Ok(false));
-}
-
 /// How often a [`Port`] was taken and released.
 #[derive(Default)]
 struct Uses {
@@ -221,10 +173,8 @@ async fn killed_host_and_singleton_release_everything_before_their_restart() {
     let ports = [(); 2].map(|()| Arc::new(Uses::default()));
     let [placed_port, singleton_port] = ports.clone();
     let kinds = Kinds::new().actor::<Nothing, ()>("idle", move |id, ()| listener(id, &placed_port));
-    let at_once = SingletonConfig {
-        settling: Duration::ZERO,
-        ..SingletonConfig::new(LIMIT)
-    };
+    let mut at_once = SingletonConfig::new(LIMIT);
+    at_once.settling = Duration::ZERO;
     let singleton = crate::singleton::child("singleton", node.clone(), at_once, move |_| {
         Supervisor::one_for_one("work").child(listener("listener", &singleton_port))
     });

@@ -14,7 +14,7 @@ use treewarden_cluster::{
     Node,
     groups::{ClusterGroups, TOPIC_BYTES_MAX},
     membership::NodeId,
-    singleton::{SingletonCommand, SingletonConfig, SingletonOptions},
+    singleton::{SingletonCommand, SingletonConfig},
 };
 use treewarden_runtime::Failure;
 use treewarden_supervisor::{Child, TaskContext};
@@ -84,6 +84,7 @@ impl Item {
 
 /// The configuration of a placement controller; see [`keeper`].
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct KeeperConfig {
     /// The election of the active controller, which is the oldest member with the configured role.
     pub singleton: SingletonConfig,
@@ -106,30 +107,9 @@ impl KeeperConfig {
     /// singleton](SingletonConfig::exclusive) does. Two controllers are then never active at the
     /// same time, and hosts reject the requests of a controller whose lease has ended.
     #[must_use]
-    pub fn exclusive(self, lease: Arc<dyn Lease>) -> KeeperOptions {
-        KeeperOptions {
-            singleton: self.singleton.exclusive(lease),
-            pace: self.pace,
-        }
-    }
-}
-
-/// A [`KeeperConfig`], optionally made [exclusive](KeeperConfig::exclusive).
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct KeeperOptions {
-    /// The election of the active controller.
-    pub singleton: SingletonOptions,
-    /// The timing of placement.
-    pub pace: Pace,
-}
-
-impl From<KeeperConfig> for KeeperOptions {
-    fn from(config: KeeperConfig) -> Self {
-        Self {
-            singleton: config.singleton.into(),
-            pace: config.pace,
-        }
+    pub fn exclusive(mut self, lease: Arc<dyn Lease>) -> Self {
+        self.singleton = self.singleton.exclusive(lease);
+        self
     }
 }
 
@@ -142,11 +122,10 @@ impl From<KeeperConfig> for KeeperOptions {
 pub fn keeper(
     name: impl Into<Arc<str>>,
     node: Arc<Node>,
-    config: impl Into<KeeperOptions>,
+    config: KeeperConfig,
     items: Vec<Item>,
 ) -> Child {
     let name = name.into();
-    let config = config.into();
     let items: Arc<[Item]> = items.into();
     Child::task(name.clone(), move |cx| {
         serve(
@@ -165,7 +144,7 @@ async fn serve(
     cx: TaskContext,
     name: Arc<str>,
     node: Arc<Node>,
-    config: KeeperOptions,
+    config: KeeperConfig,
     items: Arc<[Item]>,
 ) -> Result<(), Failure> {
     let mut names = BTreeSet::new();

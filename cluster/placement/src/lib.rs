@@ -73,16 +73,11 @@ mod terms;
 mod upkeep;
 
 pub use host::{Refusal, host};
-pub use keeper::{Item, KeeperConfig, KeeperOptions, keeper};
+pub use keeper::{Item, KeeperConfig, keeper};
 pub use kinds::Kinds;
 pub use order::{StartError, start, stop};
 pub use plan::Pace;
 // Internal API for simulations.
 #[doc(hidden)]
 pub use plan::{Assignment, Command, Planner, Site, Standing, Wanted};
-
-/// The earlier name of [`Assignment`].
-#[doc(hidden)]
-#[deprecated(since = "0.1.1", note = "renamed to `Assignment`")]
-pub type Place = Assignment;
 pub use upkeep::{cordon, drain, uncordon};

@@ -115,22 +115,8 @@ pub(super) async fn order(
     limit: Duration,
 ) -> Result<Address, StartError> {
     let host = host_of(node, there);
-    let earlier = start
-        .arguments
-        .postcard
-        .clone()
-        .map(|bytes| start.with_arguments(bytes));
-    let ask = host.ask(|reply| Order::StartWith { start, reply });
-    let mut answer = ask.timeout(limit).await;
-
-    // A host of an earlier version does not know `StartWith`.
-    if answer == Err(RemoteAskError::Undecodable) {
-        let start = earlier.ok_or(StartError::Refused(Refusal::BadArguments))?;
-        let ask = host.ask(|reply| Order::Start { start, reply });
-        answer = ask.timeout(limit).await;
-    }
-
-    match answer {
+    let ask = host.ask(|reply| Order::Start { start, reply });
+    match ask.timeout(limit).await {
         Ok(started) => started.map_err(StartError::Refused),
         Err(error) => Err(StartError::NoAnswer(error)),
     }
@@ -180,11 +166,7 @@ pub(super) async fn stop_in_term(
         term,
         reply,
     };
-    match host.ask(in_term).timeout(limit).await {
-        // A host of an earlier version does not know `StopInTerm`.
-        Err(RemoteAskError::Undecodable) => stop(node, there, id, limit).await.map(Ok),
-        answer => answer,
-    }
+    host.ask(in_term).timeout(limit).await
 }
 
 /// Makes a host stop the children of a controller that are not among `items`. Repeats the request
@@ -205,8 +187,7 @@ pub(super) async fn keep_only(
             reply,
         };
         match host.ask(order).timeout(limit).await {
-            // A host of an earlier version does not know `KeepOnly`.
-            Ok(Ok(())) | Err(RemoteAskError::Undecodable) => return,
+            Ok(Ok(())) => return,
             Err(error @ RemoteAskError::TooLarge { .. }) => {
                 return tracing::warn!(%there, %error, "failed to send the names of the items to a host; removed items keep running there");
             }

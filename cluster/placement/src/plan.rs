@@ -93,6 +93,7 @@ pub type Assignment = (String, NodeId);
 
 /// The timing of a placement controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Pace {
     /// How long a new controller observes the cluster before it acts, so that it knows the existing
     /// placements.

@@ -16,8 +16,7 @@ use treewarden_cluster::singleton::Term;
 /// The timeout of a controller's request.
 pub(super) const ORDER_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// The name suffix of a controller whose epochs are fencing tokens. It is part of the name, so that
-/// hosts of earlier versions accept it like any other name.
+/// The name suffix of a controller whose epochs are fencing tokens.
 const BY_TOKEN: &str = "#token";
 
 /// Returns the controller name and epoch that a request carries.

@@ -5,7 +5,7 @@ use std::{collections::HashSet, time::Duration};
 use tokio::time::Instant;
 use treewarden_cluster::{
     Node,
-    agent::CallError,
+    agent::AgentCallError,
     groups::{Address, Change},
     membership::{Metadata, NodeId},
 };
@@ -20,7 +20,7 @@ use super::{host::PLACED, starts::is_starting_after};
 /// # Errors
 ///
 /// Returns an error if the note is too long or the node has stopped. Nothing is changed then.
-pub async fn cordon(node: &Node, note: &str) -> Result<(), CallError> {
+pub async fn cordon(node: &Node, note: &str) -> Result<(), AgentCallError> {
     node.cordon(note).await
 }
 
@@ -30,7 +30,7 @@ pub async fn cordon(node: &Node, note: &str) -> Result<(), CallError> {
 /// # Errors
 ///
 /// Returns an error if the node has stopped.
-pub async fn uncordon(node: &Node) -> Result<(), CallError> {
+pub async fn uncordon(node: &Node) -> Result<(), AgentCallError> {
     node.uncordon().await
 }
 
@@ -44,7 +44,7 @@ pub async fn uncordon(node: &Node) -> Result<(), CallError> {
 /// # Errors
 ///
 /// Returns an error if the node has stopped.
-pub async fn drain(node: &Node, limit: Duration) -> Result<usize, CallError> {
+pub async fn drain(node: &Node, limit: Duration) -> Result<usize, AgentCallError> {
     let drain = |metadata: &mut Metadata| metadata.health_percent = 0;
     node.agent().change_metadata(drain).await?;
 

@@ -32,11 +32,10 @@ async fn start() -> (System, Arc<Node>) {
 
 /// Returns a configuration without a settling period, which tolerates pauses on a busy machine.
 fn at_once() -> SingletonConfig {
-    SingletonConfig {
-        settling: Duration::ZERO,
-        contact: LIMIT,
-        ..SingletonConfig::new(Duration::from_millis(200))
-    }
+    let mut config = SingletonConfig::new(Duration::from_millis(200));
+    config.settling = Duration::ZERO;
+    config.contact = LIMIT;
+    config
 }
 
 #[tokio::test]

@@ -72,17 +72,10 @@ impl Member {
             })
             .seeds(seeds.iter().map(|seed| seed.node.local_addr()));
         let node = Arc::new(Node::start(&system, config).await.unwrap());
-        let keeper = KeeperConfig {
-            // These tests have no partitions or pauses, and a busy machine must not stop the work.
-            singleton: SingletonConfig {
-                contact: Duration::from_secs(5),
-                ..SingletonConfig::new(Duration::from_millis(300))
-            },
-            pace: Pace {
-                settling: Duration::from_millis(300),
-                ..Pace::default()
-            },
-        };
+        let mut keeper = KeeperConfig::new(Duration::from_millis(300));
+        // These tests have no partitions or pauses, and a busy machine must not stop the work.
+        keeper.singleton.contact = Duration::from_secs(5);
+        keeper.pace.settling = Duration::from_millis(300);
         let tree = Supervisor::one_for_one("app")
             .child(placement::host("host", node.clone(), kinds()))
             .child(placement::keeper("keeper", node.clone(), keeper, items))
@@ -266,7 +259,7 @@ async fn item_is_replaced_after_a_crash_and_moved_before_a_drain_ends() {
         .node
         .groups()
         .router::<CounterMsg>("users", Routing::RoundRobin);
-    assert!(users.request(CounterMsg::Add).timeout(LIMIT).await.is_ok());
+    assert!(users.ask(CounterMsg::Add).timeout(LIMIT).await.is_ok());
 }
 
 #[tokio::test]

@@ -34,10 +34,8 @@ impl Member {
         let config = test_node::config(name).seeds(seeds.iter().map(|seed| seed.node.local_addr()));
         let node = Arc::new(Node::start(&system, config).await.unwrap());
         // These tests have no partitions or pauses, and a busy machine must not stop the work.
-        let config = SingletonConfig {
-            contact: Duration::from_secs(5),
-            ..SingletonConfig::new(Duration::from_millis(200))
-        };
+        let mut config = SingletonConfig::new(Duration::from_millis(200));
+        config.contact = Duration::from_secs(5);
         let work = singleton::child("work", node.clone(), config, move |_term| {
             Supervisor::one_for_one("work")
                 .intensity(0, Duration::from_secs(1))

@@ -18,7 +18,7 @@ use treewarden_base::{
 use treewarden_cluster::{
     internal::{DroppedAsk, KeyLocation, Server, Turn, bucket_of, dropped_ask_target, turn_target},
     remote::RemoteMessage,
-    singleton::{SingletonCommand, SingletonConfig, SingletonElection},
+    singleton::{SingletonCommand, SingletonElection},
 };
 use treewarden_runtime::{Failure, MetricFamily};
 use treewarden_supervisor::TaskContext;
@@ -126,11 +126,9 @@ pub(super) async fn serve<M: RemoteMessage>(
         .mark_singleton_tree(&ingress_parent(name), Box::new(|_| false));
 
     // The coordinator checks the role. Here, a missing role would be reported as a vacancy.
-    let config = SingletonConfig {
-        role: None,
-        ..settings.config.clone()
-    };
-    let mut election = node.singleton_of_tree(&host_singleton(name, &node.id()), config.into());
+    let mut config = settings.config.clone();
+    config.role = None;
+    let mut election = node.singleton_of_tree(&host_singleton(name, &node.id()), config);
     election.ignore_other_candidates();
     cx.ready();
 

@@ -228,7 +228,8 @@ impl<M: RemoteMessage> Keyed<M> {
     }
 
     /// Sets the role that a node needs to run actors, and the timing of a failover. It must be the
-    /// same on all nodes.
+    /// same on all nodes. A keyed set takes no lease, so its child fails to start with an
+    /// [exclusive](SingletonConfig::exclusive) configuration.
     ///
     /// A node that loses the role gives up its keys like a node that drains: as soon as another host
     /// is in service.
@@ -246,6 +247,12 @@ impl<M: RemoteMessage> Keyed<M> {
 
 impl Settings {
     fn check(&self) -> Result<(), Failure> {
+        if self.config.is_exclusive() {
+            return Err(Failure::msg(
+                "a `Keyed` cannot be exclusive; remove the lease from its configuration",
+            ));
+        }
+
         let bytes = self.name.len();
         if (1..=NAME_BYTES_MAX).contains(&bytes) {
             return Ok(());

@@ -42,7 +42,7 @@ impl RemoteMessage for Request {
 }
 
 /// Asks a host to pass an order on to a node to which the coordinator has no link. It has a separate
-/// target, which nodes of earlier releases lack.
+/// target.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Forward {
     pub(super) to: NodeId,

@@ -17,7 +17,7 @@ use treewarden_cluster::{
     ActorHandle, Node,
     groups::{GroupError, TOPIC_BYTES_MAX},
     remote::RemoteMessage,
-    singleton::{SingletonConfig, SingletonOptions, Term},
+    singleton::{SingletonConfig, Term},
 };
 use treewarden_runtime::{
     Actor, ActorRef, AddressState, ExitReason, Failure, Init, Monitor, MonitorEvent, WeakActorRef,
@@ -128,7 +128,7 @@ const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 pub struct Singleton<M> {
     name: Arc<str>,
     node: Arc<Node>,
-    options: SingletonOptions,
+    config: SingletonConfig,
     handle: ActorHandle<M>,
     actor: Box<dyn Fn(Term, OwnActor<M>) -> Child + Send + Sync>,
     starts: Arc<Notify>,
@@ -175,7 +175,7 @@ impl<M: RemoteMessage> Singleton<M> {
         Self {
             name: name.into(),
             node: node.clone(),
-            options: SingletonConfig::default().into(),
+            config: SingletonConfig::default(),
             handle: node.groups().named(name),
             actor: Box::new(actor),
             starts,
@@ -184,8 +184,8 @@ impl<M: RemoteMessage> Singleton<M> {
 
     /// Sets the configuration of the election, such as a role or a
     /// [lease](SingletonConfig::exclusive). It must be the same on all nodes.
-    pub fn config(mut self, config: impl Into<SingletonOptions>) -> Self {
-        self.options = config.into();
+    pub fn config(mut self, config: SingletonConfig) -> Self {
+        self.config = config;
         self
     }
 
@@ -212,7 +212,7 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
         let Singleton {
             name,
             node,
-            options,
+            config,
             actor,
             starts,
             ..
@@ -232,7 +232,7 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
         let presence = Presence {
             node: node.clone(),
             name: name.clone(),
-            config: options.config().clone(),
+            config: config.clone(),
             starts,
         };
 
@@ -246,7 +246,7 @@ impl<M: RemoteMessage> From<Singleton<M>> for Child {
         let candidate = tree_child(
             name.clone(),
             node.clone(),
-            options,
+            config,
             Owner::Singleton,
             move |term, deposed| {
                 let own_actor = OwnActor::default();

@@ -16,7 +16,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::{
     Node,
     groups::ClusterGroups,
-    singleton::{SingletonCommand, SingletonElection, SingletonOptions, Term},
+    singleton::{SingletonCommand, SingletonConfig, SingletonElection, Term},
 };
 use treewarden_runtime::{
     ExitReason, Failure, LookupError, MetricFamily, Setup, System, SystemEvent,
@@ -71,11 +71,10 @@ use crate::succession::Succession;
 pub fn child(
     name: impl Into<Arc<str>>,
     node: Arc<Node>,
-    config: impl Into<SingletonOptions>,
+    config: SingletonConfig,
     make: impl Fn(Term) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
     let name = name.into();
-    let config = config.into();
     let presence = TreePresence::new(&node, &name, &config);
     let owner = Owner::Program(Arc::new(presence));
     tree_child(name, node, config, owner, move |term, _deposed| make(term))
@@ -125,7 +124,7 @@ impl Owner {
 fn tree_child(
     name: Arc<str>,
     node: Arc<Node>,
-    config: SingletonOptions,
+    config: SingletonConfig,
     owner: Owner,
     make: impl Fn(Term, Deposed) -> Supervisor + Send + Sync + 'static,
 ) -> Child {

@@ -16,7 +16,7 @@ use treewarden_base::{sync::MutexExt, task};
 use treewarden_cluster::{
     Node,
     membership::{Candidacy, MemberInfo},
-    singleton::SingletonOptions,
+    singleton::SingletonConfig,
 };
 use treewarden_runtime::Failure;
 use treewarden_supervisor::TaskContext;
@@ -38,15 +38,15 @@ struct PendingStart {
 }
 
 impl TreePresence {
-    pub(super) fn new(node: &Arc<Node>, name: &Arc<str>, options: &SingletonOptions) -> Self {
+    pub(super) fn new(node: &Arc<Node>, name: &Arc<str>, config: &SingletonConfig) -> Self {
         Self {
             presence: Presence {
                 node: node.clone(),
                 name: name.clone(),
-                config: options.config().clone(),
+                config: config.clone(),
                 starts: Arc::default(),
             },
-            is_exclusive: options.is_exclusive(),
+            is_exclusive: config.is_exclusive(),
             pending_start: Arc::default(),
             reporter: OnceLock::new(),
         }

@@ -14,6 +14,7 @@ use treewarden_cluster::agent::{Agent, AgentHandle};
 use treewarden_cluster::membership::{Config, State};
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::LinkConfig;
+use treewarden_cluster::singleton::{SingletonConfig, SingletonElection};
 use treewarden_runtime::MessageContext;
 use treewarden_runtime::plumbing::YieldNow;
 
@@ -61,6 +62,7 @@ struct Member {
     agent: AgentHandle,
     /// `None` for a watcher.
     program: Option<Program>,
+    _idle_elections: Vec<SingletonElection>,
     is_paused: bool,
 }
 
@@ -241,16 +243,9 @@ impl Cluster {
             config = config.members_min(members);
         }
         if let Some(leave_linger) = self.leave_linger {
-            config = config.membership(Config {
-                leave_linger,
-                ..Config::default()
-            });
-        }
-        if !self.publishes_candidacies {
-            config = config.membership(Config {
-                wire_version_max: 1,
-                ..Config::default()
-            });
+            let mut membership = Config::default();
+            membership.leave_linger = leave_linger;
+            config = config.membership(membership);
         }
 
         let seed = self.random.next_u64();
@@ -267,10 +262,21 @@ impl Cluster {
             (program.node.agent().clone(), Some(program))
         });
 
+        // So many candidacies do not fit into a record.
+        let mut idle_elections = Vec::new();
+        if let Some(program) = program.as_ref().filter(|_| !self.publishes_candidacies) {
+            let elect = |number| {
+                let name = format!("~idle/{number}");
+                program.node.singleton(&name, SingletonConfig::default())
+            };
+            idle_elections = process.block_on(async { (0..130).map(elect).collect() });
+        }
+
         self.members[machine] = Some(Member {
             process,
             agent,
             program,
+            _idle_elections: idle_elections,
             is_paused: false,
         });
     }

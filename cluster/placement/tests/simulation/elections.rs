@@ -15,11 +15,10 @@ use super::program::{LEADER, Program};
 
 /// Starts two nodes, of which only the younger is a candidate. In every round, the cluster checks
 /// that the singleton runs only once.
-fn younger_holder(publishes_candidacies: bool) -> Cluster {
+fn younger_holder() -> Cluster {
     let mut cluster = Cluster::new(1, 2, SECOND / 2);
     cluster.start(0, Kind::Plain);
     cluster.run_for(SECOND);
-    cluster.publishes_candidacies = publishes_candidacies;
     cluster.start(1, Kind::Candidate);
     cluster.run_until("the first term", |cluster| cluster.holder() == Some(1));
     cluster
@@ -47,7 +46,7 @@ fn add_older_candidate(cluster: &mut Cluster) -> Option<usize> {
 fn holder_whose_list_does_not_fit_stops_before_an_older_node_starts() {
     // The record becomes full somewhere in this range.
     let holders = Vec::from_iter((108..=126).map(|count| {
-        let mut cluster = younger_holder(true);
+        let mut cluster = younger_holder();
         let _elections = add_elections(&mut cluster, 1, count);
         add_older_candidate(&mut cluster).unwrap()
     }));
@@ -55,14 +54,8 @@ fn holder_whose_list_does_not_fit_stops_before_an_older_node_starts() {
 }
 
 #[test]
-fn holder_with_the_first_wire_version_stops_before_an_older_node_starts() {
-    let mut cluster = younger_holder(false);
-    assert_eq!(add_older_candidate(&mut cluster), Some(0));
-}
-
-#[test]
 fn older_candidate_waits_for_a_holder_whose_list_has_disappeared() {
-    let mut cluster = younger_holder(true);
+    let mut cluster = younger_holder();
     assert_eq!(add_older_candidate(&mut cluster), Some(1));
 
     let _elections = add_elections(&mut cluster, 1, 130);
@@ -208,22 +201,6 @@ fn holder_whose_list_does_not_fit_is_not_reported_as_missing() {
     cluster.run_until("the first term", |cluster| cluster.holder() == Some(1));
     let _elections = add_elections(&mut cluster, 1, 130);
 
-    cluster.start(2, Kind::Candidate);
-    cluster.run_for(20 * SECOND);
-    assert_eq!(cluster.holder(), Some(1));
-    assert_eq!(cluster.problems(2, "singleton/leader"), [""; 0]);
-}
-
-#[test]
-fn holder_with_the_first_wire_version_is_not_reported_as_missing() {
-    let mut cluster = Cluster::new(1, 3, Duration::ZERO);
-    cluster.start(0, Kind::Plain);
-    cluster.run_for(SECOND);
-    cluster.publishes_candidacies = false;
-    cluster.start(1, Kind::Candidate);
-    cluster.run_until("the first term", |cluster| cluster.holder() == Some(1));
-
-    cluster.publishes_candidacies = true;
     cluster.start(2, Kind::Candidate);
     cluster.run_for(20 * SECOND);
     assert_eq!(cluster.holder(), Some(1));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
-use treewarden_cluster::agent::CallError;
+use treewarden_cluster::agent::AgentCallError;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig};
 use treewarden_runtime::{ExitReason, HealthProblem, MonitorEvent};
 use treewarden_test_support::seeds::for_seeds;
@@ -450,7 +450,7 @@ fn node_that_stops_without_a_link_has_not_joined() {
         sleep(SECOND).await;
         program.node.joined().await
     });
-    assert_eq!(joined, Err(CallError::Stopped));
+    assert_eq!(joined, Err(AgentCallError::Stopped));
 }
 
 #[test]

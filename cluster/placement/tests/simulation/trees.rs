@@ -8,7 +8,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::remote::RemoteAskError;
-use treewarden_cluster::singleton::{SingletonConfig, SingletonOptions};
+use treewarden_cluster::singleton::SingletonConfig;
 use treewarden_placement::singleton;
 use treewarden_runtime::{EventSink, Failure, SystemEvent};
 use treewarden_supervisor::{Child, Restart, Supervisor};
@@ -236,9 +236,9 @@ fn oldest_candidate_begins_the_term_after_a_tree_has_exited() {
 
 #[test]
 fn second_tree_with_the_same_name_fails_its_start_unless_exclusive() {
-    let start_below = async |program: &Program, parent: &str, options: SingletonOptions| {
+    let start_below = async |program: &Program, parent: &str, config: SingletonConfig| {
         let tree = |_term| Supervisor::one_for_one("work");
-        let child = singleton::child("work", program.node.clone(), options, tree);
+        let child = singleton::child("work", program.node.clone(), config, tree);
         let parent = Supervisor::one_for_one(parent).child(child);
         program.tree.start_child(parent).await.map(drop)
     };

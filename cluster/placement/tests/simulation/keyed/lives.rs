@@ -499,6 +499,24 @@ fn any_text_is_a_key() {
 }
 
 #[test]
+fn exclusive_configuration_fails_the_start() {
+    let mut game = Game::alone(|keyed| keyed);
+    let log = game.log.clone();
+    let started = game.cluster.on(0, async move |program| {
+        let lease = std::sync::Arc::new(treewarden_test_support::lease_server::Server::default());
+        let config = treewarden_cluster::singleton::SingletonConfig::default().exclusive(lease);
+        let keyed = Keyed::new("other", &program.node, move |key| {
+            Room::new(key, 0, log.clone())
+        });
+        let tree = treewarden_supervisor::Supervisor::one_for_one("other");
+        let tree = tree.child(keyed.config(config));
+        tree.start(program.node.system()).await.map(drop)
+    });
+    let error = format!("{:?}", started.unwrap_err());
+    assert!(error.contains("cannot be exclusive"), "{error}");
+}
+
+#[test]
 fn invalid_or_repeated_name_fails_the_start() {
     let mut game = Game::alone(|keyed| keyed);
     for (name, error) in [

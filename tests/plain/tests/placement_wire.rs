@@ -1,7 +1,7 @@
-//! Tests that remote start and stop requests are compatible with the released version, whose
-//! messages are defined in this file.
+//! Tests the wire format of the requests to a host. The messages are defined in this file, so that a
+//! change of the library's own types fails the tests.
 
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, convert::Infallible, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use treewarden::{
@@ -22,10 +22,7 @@ const TARGET: &str = "~host";
 
 #[derive(Serialize, Deserialize)]
 enum Order {
-    Start {
-        start: Start,
-        reply: Reply<Result<Address, Refusal>>,
-    },
+    Reserved,
     Stop {
         id: String,
         reply: Reply<bool>,
@@ -35,6 +32,15 @@ enum Order {
         term: (String, u64),
         reply: Reply<Result<bool, Refusal>>,
     },
+    Start {
+        start: Start,
+        reply: Reply<Result<Address, Refusal>>,
+    },
+    KeepOnly {
+        items: BTreeSet<String>,
+        term: (String, u64),
+        reply: Reply<Result<(), Refusal>>,
+    },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -42,7 +48,8 @@ struct Start {
     kind: String,
     id: String,
     group: String,
-    arguments: Vec<u8>,
+    message_pack: Option<Vec<u8>>,
+    postcard: Option<Vec<u8>>,
     term: Option<(String, u64)>,
 }
 
@@ -73,7 +80,7 @@ impl RemoteMessage for Order {
 struct Total(Reply<u64>);
 
 impl RemoteMessage for Total {
-    const NAME: &'static str = "released/total";
+    const NAME: &'static str = "wire/total";
     const VERSION: u32 = 1;
 }
 
@@ -94,7 +101,7 @@ impl Actor for Counter {
 }
 
 async fn start() -> Arc<Node> {
-    let config = NodeConfig::new("released", "a")
+    let config = NodeConfig::new("wire", "a")
         .preset(Preset::Local)
         .key(Key::from_bytes([7; 32]))
         .plaintext_links_on_loopback();
@@ -106,13 +113,14 @@ fn wanted(kind: &str, arguments: &[u8]) -> Start {
         kind: kind.into(),
         id: "x".into(),
         group: "counters".into(),
-        arguments: arguments.into(),
+        message_pack: Some(arguments.into()),
+        postcard: Some(arguments.into()),
         term: Some(("keeper".into(), 5)),
     }
 }
 
 #[tokio::test]
-async fn current_host_serves_requests_of_the_release() {
+async fn host_serves_scripted_requests() {
     let node = start().await;
     let kinds = Kinds::new().actor::<Total, u64>("counter", |id, first| {
         Child::actor(id, move |_| async move { Ok(Counter(first)) })
@@ -156,11 +164,20 @@ async fn current_host_serves_requests_of_the_release() {
         reply,
     };
     assert_eq!(orders.ask(by_hand).timeout(LIMIT).await, Ok(false));
+
+    begin(wanted("counter", &[42])).await.unwrap();
+    let keep_none = |reply| Order::KeepOnly {
+        items: BTreeSet::new(),
+        term: ("keeper".to_owned(), 5),
+        reply,
+    };
+    assert_eq!(orders.ask(keep_none).timeout(LIMIT).await, Ok(Ok(())));
+    assert_eq!(stop(5).await, Ok(false));
     tree.shutdown().await;
     node.shutdown().await;
 }
 
-/// A stub that replies like a host of the released version.
+/// A scripted host.
 struct Host(NodeId);
 
 impl Actor for Host {
@@ -171,7 +188,9 @@ impl Actor for Host {
         match order {
             Order::Start { start, reply } => {
                 let node = self.0.clone();
-                let is_meant = (start.kind.as_str(), &start.arguments[..]) == ("counter", &[42]);
+                let arguments = [start.message_pack, start.postcard];
+                let is_meant =
+                    start.kind == "counter" && arguments == [Some(vec![42]), Some(vec![42])];
                 reply.send(if is_meant {
                     Ok(Address {
                         node,
@@ -182,14 +201,14 @@ impl Actor for Host {
                 });
             }
             Order::Stop { id, reply } => reply.send(id == "x"),
-            Order::StopInTerm { reply, .. } => reply.send(Err(Refusal::Draining)),
+            Order::Reserved | Order::StopInTerm { .. } | Order::KeepOnly { .. } => {}
         }
         Ok(())
     }
 }
 
 #[tokio::test]
-async fn released_host_serves_current_requests() {
+async fn scripted_host_serves_start_and_stop() {
     let node = start().await;
     let here = node.id();
     node.expose(TARGET, &node.system().spawn(Host(here.clone())))
