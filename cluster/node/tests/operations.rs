@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 use treewarden_cluster::{
     Node,
     membership::{DownReason, Event, NodeId, State},
-    node::Drained,
     remote::{RemoteMessage, RemoteRef},
     singleton::{SingletonCommand, SingletonConfig},
     transport::Gate,

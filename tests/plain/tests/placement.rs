@@ -8,9 +8,8 @@ use treewarden::{
         Node,
         membership::{Metadata, NodeId},
         remote::{Lane, RemoteMessage},
-        singleton::SingletonConfig,
     },
-    placement::{self, Item, KeeperConfig, Kinds, Pace, Refusal, StartError},
+    placement::{self, Item, KeeperConfig, Kinds, Refusal, StartError},
     prelude::*,
     runtime::MonitorEvent,
 };

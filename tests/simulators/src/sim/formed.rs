@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use treewarden_cluster::membership::{Config, Event, Machine, MemberInfo, State};
+use treewarden_cluster::membership::{Config, Event, Machine, MemberInfo};
 use treewarden_cluster::partition::PartitionPolicy;
 
 use super::process::Process;
