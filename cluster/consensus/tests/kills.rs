@@ -13,14 +13,10 @@ use crate::lab::{ABC, Options, Part};
 
 /// Makes a node wait for a dead node, and consider it alive, for longer than the test may take.
 fn never_gives_up(config: NodeConfig) -> NodeConfig {
-    let links = LinkConfig {
-        connect_timeout: Duration::from_secs(600),
-        ..LinkConfig::default()
-    };
-    let membership = Config {
-        suspicion_alpha: 10_000.0,
-        ..Config::local()
-    };
+    let mut links = LinkConfig::default();
+    links.connect_timeout = Duration::from_secs(600);
+    let mut membership = Config::local();
+    membership.suspicion_alpha = 10_000.0;
     config.links(links).membership(membership)
 }
 

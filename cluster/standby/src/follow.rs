@@ -75,7 +75,7 @@ async fn writer(replica: &Replica) -> Option<(ClusterRef<Message>, u64)> {
     for other in replica.others() {
         let epoch = replica.epoch();
         let greet = |reply| Message::Greet { epoch, reply };
-        let Ok(greeting) = other.request(greet).timeout(ANSWER_MAX).await else {
+        let Ok(greeting) = other.ask(greet).timeout(ANSWER_MAX).await else {
             continue;
         };
         // This process may have started after that epoch began.
@@ -109,7 +109,7 @@ async fn copy_from(
 
         // The lock is not held during the long poll, so `take` checks the role and epoch again.
         let next = |reply| Message::Next { epoch, ask, reply };
-        let answer = match writer.request(next).timeout(LONG_POLL + ANSWER_MAX).await {
+        let answer = match writer.ask(next).timeout(LONG_POLL + ANSWER_MAX).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(error)) => {
                 tracing::debug!(error, "the primary cannot serve this standby");

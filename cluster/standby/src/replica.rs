@@ -10,7 +10,7 @@ use tokio::sync::{Mutex, MutexGuard};
 use treewarden_cluster::Node;
 use treewarden_cluster::groups::ClusterRef;
 use treewarden_cluster::remote::SharedBytes;
-use treewarden_cluster::singleton::{SingletonOptions, Term};
+use treewarden_cluster::singleton::{SingletonConfig, Term};
 use treewarden_persistence::standby::{Lag, Source, StoreReplica};
 use treewarden_persistence::storage::Files;
 use treewarden_persistence::{Store, StoreOptions};
@@ -114,12 +114,11 @@ impl Replica {
     /// token](StoreOptions::token).
     pub fn child(
         &self,
-        config: impl Into<SingletonOptions>,
+        config: SingletonConfig,
         make: impl Fn(&Store, Term) -> Supervisor + Send + Sync + 'static,
     ) -> Child {
         let replica = self.clone();
         let make = Arc::new(make);
-        let config = config.into();
         let is_exclusive = config.is_exclusive();
         let name: Arc<str> = self.inner.name.as_str().into();
         let root = name.clone();

@@ -226,7 +226,7 @@ impl Replica {
         let mut greeted = Vec::new();
         for other in self.others() {
             let greet = |reply| Message::Greet { epoch, reply };
-            let Ok(greeting) = other.request(greet).timeout(GREET_MAX).await else {
+            let Ok(greeting) = other.ask(greet).timeout(GREET_MAX).await else {
                 continue;
             };
 
@@ -358,7 +358,7 @@ async fn fetch_piece(
     let before = copy.ask();
     let ask = SharedBytes(before.clone().into());
     let next = |reply| Message::Next { epoch, ask, reply };
-    let answer = match other.request(next).timeout(PIECE_MAX).await {
+    let answer = match other.ask(next).timeout(PIECE_MAX).await {
         Ok(Ok(answer)) => answer,
         Ok(Err(error)) => return (copy, Piece::Failed(Failure::msg(error))),
         Err(error) => return (copy, Piece::Failed(Failure::from(error))),

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use treewarden_base::lease::Token;
 use treewarden_cluster::Node;
-use treewarden_cluster::singleton::{SingletonConfig, SingletonOptions};
+use treewarden_cluster::singleton::SingletonConfig;
 use treewarden_cluster::transport::Gate;
 use treewarden_persistence::standby::{Source, StoreReplica};
 use treewarden_persistence::storage::Files;
@@ -129,7 +129,7 @@ fn ledger_service(store: &Store) -> Supervisor {
     Supervisor::one_for_one("ledger-service").child(ledger)
 }
 
-async fn service(node: &Arc<Node>, directory: &Path, config: impl Into<SingletonOptions>) -> Tree {
+async fn service(node: &Arc<Node>, directory: &Path, config: SingletonConfig) -> Tree {
     let options = StoreOptions::new().standby(Duration::from_millis(500));
     let replica = Replica::with(node.clone(), "ledger", directory, options);
     let child = replica.child(config, |store, _| ledger_service(store));

@@ -18,7 +18,7 @@ use treewarden::{
     cluster::{
         Node, NodeConfig,
         node::{Key, Preset},
-        singleton::{SingletonCommand, SingletonConfig, SingletonOptions},
+        singleton::{SingletonCommand, SingletonConfig},
         transport::{Credentials, Gate},
     },
     lease::Lease,
@@ -133,7 +133,7 @@ impl Coordination {
         }
         let config = match &self.lease {
             Some((name, lease)) => config.exclusive(lease.clone()).lease_name(name.as_str()),
-            None => SingletonOptions::from(config),
+            None => config,
         };
         let mut election = self.node.singleton(COORDINATOR, config);
         let mut term: Option<Term> = None;

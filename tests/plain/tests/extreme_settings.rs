@@ -216,15 +216,13 @@ impl Lease for Granted {
 
 #[tokio::test]
 async fn nodes_and_singletons_work_with_extreme_settings() {
-    let links = LinkConfig {
-        connect_timeout: NEVER,
-        ping_interval: NEVER - SECOND,
-        silence_max: NEVER,
-        frame_timeout: NEVER,
-        backoff_max: NEVER,
-        close_timeout: NEVER,
-        ..LinkConfig::default()
-    };
+    let mut links = LinkConfig::default();
+    links.connect_timeout = NEVER;
+    links.ping_interval = NEVER - SECOND;
+    links.silence_max = NEVER;
+    links.frame_timeout = NEVER;
+    links.backoff_max = NEVER;
+    links.close_timeout = NEVER;
     let mut membership = Config::local();
     membership.pause_threshold = Duration::ZERO;
     membership.sync_interval = NEVER;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 use treewarden_cluster::Node;
-use treewarden_cluster::agent::CallError;
+use treewarden_cluster::agent::AgentCallError;
 use treewarden_cluster::membership::{Metadata, State};
 
 use super::handle::Consensus;
@@ -57,7 +57,7 @@ impl DiskFault {
 }
 
 /// Publishes the state of this node's disk, unless it is unchanged.
-pub async fn publish(node: &Node, fault: Option<DiskFault>) -> Result<(), CallError> {
+pub async fn publish(node: &Node, fault: Option<DiskFault>) -> Result<(), AgentCallError> {
     if DiskFault::of(&node.agent().metadata()) == fault {
         return Ok(());
     }

@@ -151,8 +151,9 @@ async fn count(
         let mut answers = Vec::new();
         for member in node.groups().members::<Word>(group) {
             // It may have moved since it was found.
-            #[allow(deprecated, reason = "the release has no other")]
-            answers.extend(member.ask(Duration::from_secs(1), Word::Where).await);
+            let member = treewarden::cluster::ActorHandle::from(member);
+            let asked = member.ask(Word::Where).timeout(Duration::from_secs(1));
+            answers.extend(asked.await);
         }
         if answers.len() == count && answers.iter().all(|place| expected.contains(place)) {
             return Ok(());
