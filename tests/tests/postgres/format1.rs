@@ -10,17 +10,20 @@ use super::proxy::{Cut, Proxy};
 use super::server::Server;
 use super::{Session, append, open, payloads, sql_at};
 
-/// An empty store, as release 8f7e94e creates it.
-const RELEASED: &str = "
-    CREATE SCHEMA old;
-    CREATE TABLE old.store (
-        one boolean PRIMARY KEY DEFAULT true CHECK (one), format int NOT NULL,
-        epoch bigint NOT NULL, stamp bigint NOT NULL, home text NOT NULL DEFAULT '');
-    CREATE TABLE old.file (
-        name text PRIMARY KEY, number bigint NOT NULL GENERATED ALWAYS AS IDENTITY);
-    CREATE TABLE old.bytes (at bigint PRIMARY KEY, bytes bytea NOT NULL);
-    ALTER TABLE old.bytes ALTER bytes SET STORAGE PLAIN;
-    INSERT INTO old.store (format, epoch, stamp) VALUES (1, 0, 0)";
+/// Returns the SQL for an empty store, as release 0.1.1 has created it.
+fn tables_of_format_1(schema: &str) -> String {
+    format!(
+        "CREATE SCHEMA {schema};
+        CREATE TABLE {schema}.store (
+            one boolean PRIMARY KEY DEFAULT true CHECK (one), format int NOT NULL,
+            epoch bigint NOT NULL, stamp bigint NOT NULL, home text NOT NULL DEFAULT '');
+        CREATE TABLE {schema}.file (
+            name text PRIMARY KEY, number bigint NOT NULL GENERATED ALWAYS AS IDENTITY);
+        CREATE TABLE {schema}.bytes (at bigint PRIMARY KEY, bytes bytea NOT NULL);
+        ALTER TABLE {schema}.bytes ALTER bytes SET STORAGE PLAIN;
+        INSERT INTO {schema}.store (format, epoch, stamp) VALUES (1, 0, 0)"
+    )
+}
 
 /// A database that belongs to a role of the same name, and has a store of format 1.
 struct Database {
@@ -37,7 +40,7 @@ impl Database {
             .url()
             .replace("app@/postgres", &format!("{name}@/{name}"));
         let database = Self { server, url };
-        database.sql(RELEASED);
+        database.sql(&tables_of_format_1("old"));
         Some(database)
     }
 
@@ -51,19 +54,34 @@ impl Database {
 }
 
 #[test]
-fn an_unmigrated_database_keeps_format_1_and_conforms() {
+fn an_unmigrated_schema_keeps_format_1_and_conforms() {
     let Some(database) = Database::new("unmigrated") else {
         return;
     };
     let database = &database;
-    conformance::run(|case| move || database.storage(&format!("case_{case}")));
+    conformance::run(|case| {
+        let schema = format!("case_{case}");
+        database.sql(&tables_of_format_1(&schema));
+        move || database.storage(&schema)
+    });
     assert_eq!(database.sql("SELECT format FROM case_1.store"), "1");
 
     let named = StoreOptions::new().open_blocking(database.storage("old").store("a"));
     let error = named.expect_err("it has no room for names").to_string();
     assert!(error.contains("treewarden store migrate"), "{error}");
-    open(database.storage("new").store("a"));
-    assert_eq!(database.sql("SELECT format FROM new.store"), "2");
+}
+
+#[test]
+fn new_schemas_get_format_2_beside_one_of_format_1() {
+    let Some(database) = Database::new("extended") else {
+        return;
+    };
+    open(database.storage("unnamed"));
+    open(database.storage("named").store("a"));
+    for (schema, format) in [("old", "1"), ("unnamed", "2"), ("named", "2")] {
+        let select = format!("SELECT format FROM {schema}.store");
+        assert_eq!(database.sql(&select), format, "{schema}");
+    }
 }
 
 #[test]

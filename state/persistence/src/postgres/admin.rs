@@ -24,8 +24,7 @@ impl Postgres {
     }
 
     /// Like [`schema_sql`](Self::schema_sql), for a schema of format 2 that lacks the tables in
-    /// which an app keeps rows. The script changes no data, and earlier releases can still use the
-    /// schema.
+    /// which an app keeps rows. The script changes no data.
     ///
     /// # Errors
     ///
@@ -35,8 +34,7 @@ impl Postgres {
     }
 
     /// Like [`schema_sql`](Self::schema_sql), for a schema that lacks only the tables through which
-    /// the replicas of an app coordinate, or has those of an earlier release. Running replicas of
-    /// any release keep working.
+    /// the replicas of an app coordinate, or has outdated ones. Running replicas keep working.
     ///
     /// # Errors
     ///
@@ -115,8 +113,8 @@ impl Postgres {
     /// Converts the schema from table format 1 to format 2, in one transaction, and blocks until it
     /// is done. Returns `false` if the schema already had format 2.
     ///
-    /// A process that has the store open cannot write afterwards, and must reopen it. Releases that
-    /// know only format 1 refuse to open it, so migrate only when you no longer need to roll back.
+    /// A process that has the store open cannot write afterwards, and must reopen it. The migration
+    /// needs disk space for a second copy of the schema.
     ///
     /// # Errors
     ///

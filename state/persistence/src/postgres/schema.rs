@@ -10,7 +10,6 @@ use tokio_postgres::types::Type;
 use treewarden_postgres::scripts;
 
 use super::failure::Failure;
-use super::format1;
 use super::link::Link;
 use crate::storage::FileName;
 use crate::storage::StorageErrorKind::Failed;
@@ -61,8 +60,7 @@ impl Layout {
         }
         let created = async {
             let client = link.server.pool.get().await?;
-            let is_named = !link.store.is_empty();
-            client.watch(link.schema.create(&client, is_named)).await
+            client.watch(link.schema.create(&client)).await
         };
         let created = created.await;
         let format = created.clone().map(Some);
@@ -167,9 +165,8 @@ impl Schema {
         let text = match row.map(|row| row.try_get::<_, i32>(0)).transpose()? {
             Some(1) => return Ok(Some(Format::One)),
             Some(2) => return Ok(Some(Format::Two)),
-            // The view reports 3 once a store keeps its journals in rows, which locks out older
-            // releases. The tables of format 2 are unchanged. Without the tables for rows, 3 stands
-            // for a format that this release does not know.
+            // The view reports 3 once a store keeps its journals in rows. The tables of format 2
+            // are unchanged. Without the tables for rows, 3 stands for an unknown format.
             Some(3) if super::rows::tables::exist(client, self).await? => {
                 return Ok(Some(Format::Two));
             }
@@ -190,24 +187,12 @@ impl Schema {
     }
 
     /// Creates the tables, and returns their format.
-    ///
-    /// While the database has stores of format 1, an older release may still be running, or may be
-    /// deployed again. It must be able to open a new range's store, so that store gets format 1
-    /// too. No such release can address a named store.
-    async fn create(&self, client: &Client, is_named: bool) -> Result<Format, Failure> {
-        let has_older = format!("SELECT EXISTS ({})", format1::SCHEMAS);
-        let has_older = client.query_typed_one(&has_older, &[]).await?;
-        let (format, tables) = if has_older.try_get(0)? && !is_named {
-            (Format::One, format1::TABLES)
-        } else {
-            (Format::Two, TABLES)
-        };
-
+    async fn create(&self, client: &Client) -> Result<Format, Failure> {
         // The statements are one transaction.
         let schema = self.script(false);
-        let create = format!("{schema} SET LOCAL search_path = {self}; {tables}");
+        let create = format!("{schema} SET LOCAL search_path = {self}; {TABLES}");
         match client.batch_execute(&create).await.map_err(Failure::from) {
-            Ok(()) => Ok(format),
+            Ok(()) => Ok(Format::Two),
             // Another process may have created the tables concurrently.
             Err(failure) if failure.is_duplicate() => self.format(client).await?.ok_or(failure),
             Err(failure) => Err(failure),

@@ -1,6 +1,4 @@
 //! The [`DurableEnd`] of the log, stored as the only row of the template table `bytes`.
-//!
-//! Releases without marks never read this table.
 
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;

@@ -7,8 +7,9 @@
 //! | `bytes_<id>` | The bytes of one file, in consecutive rows |
 //! | `bytes` | The template for these tables. Its only row is the high-water mark of the log |
 //!
-//! Release 8f7e94e knows only this format. Such a store is written as that release does until an
-//! operator migrates it, so that rolling upgrades and rollbacks work. Its changes are not batched.
+//! Release 0.1.1 has created such tables. A migration needs the rights of their owner and space for
+//! a second copy, so a store keeps this format until an operator migrates it. Its changes are not
+//! batched.
 
 mod change;
 mod end;
@@ -29,24 +30,6 @@ use super::operations::{Change, Chunks, Listing, Read};
 use super::right::Right;
 use super::schema::Schema;
 use crate::storage::{DurableEnd, FileInfo};
-
-/// Creates the tables in the first schema of the search path. Rows of bytes are short and read in
-/// order, so they are neither compressed nor stored out of line.
-pub(super) const TABLES: &str = "
-    CREATE TABLE store (
-        one boolean PRIMARY KEY DEFAULT true CHECK (one),
-        format int NOT NULL,
-        epoch bigint NOT NULL,
-        stamp bigint NOT NULL,
-        home text NOT NULL DEFAULT ''
-    );
-    CREATE TABLE file (
-        name text PRIMARY KEY,
-        number bigint NOT NULL GENERATED ALWAYS AS IDENTITY
-    );
-    CREATE TABLE bytes (at bigint PRIMARY KEY, bytes bytea NOT NULL);
-    ALTER TABLE bytes ALTER bytes SET STORAGE PLAIN;
-    INSERT INTO store (format, epoch, stamp) VALUES (1, 0, 0);";
 
 /// Selects the names of the schemas in this format that the role can write to.
 pub(super) const SCHEMAS: &str = "
