@@ -12,8 +12,7 @@ use treewarden_operate::api_client::{self as client, ADDR};
 use treewarden_persistence::backup::Utc;
 use treewarden_persistence::backup::service::{Archive, ServiceBackup, ServiceBackupError};
 
-use crate::act::data::{self, FromText};
-use crate::act::{self, ActError};
+use crate::act::{self, ActError, data};
 use crate::command::{ADDRESS_HELP, address};
 use crate::escape;
 use crate::store::text::{duration, size};
@@ -150,26 +149,22 @@ impl BackupArgs {
 
         let path = format!("backup/{service}");
         let by = act::user_or("treewarden backup");
-        let act = |verb: &str, value: &str, from_text: FromText| {
-            let send = |verb: &str| {
-                let order = json!({ "path": path, "verb": verb, "value": value, "by": by });
-                let order = order.to_string();
-                client::request(&self.at, "/api/actions", Some(&order), REQUEST_TIMEOUT)
-            };
-            let outcome = data::request(verb, from_text, send);
-            let outcome = outcome.map_err(|error| Error::Lost(error.to_string()))?;
-            outcome.map_err(Error::Failed)
+        let act = |verb: &str, value: &str| {
+            let order = json!({ "path": path, "verb": verb, "value": value, "by": by }).to_string();
+            let response = client::request(&self.at, "/api/actions", Some(&order), REQUEST_TIMEOUT);
+            let response = response.map_err(|error| Error::Lost(error.to_string()))?;
+            data::of(&response).map_err(Error::Failed)
         };
 
         let started = Instant::now();
         let mut line = ProgressLine::new();
         let kind = if self.full { "full" } else { "incremental" };
-        let reply = act("start", kind, data::backup_start)?;
+        let reply = act("start.json", kind)?;
         let run = reply["run"].as_str().unwrap_or_default();
 
         loop {
             // A failed backup is an error of the action.
-            let progress = act("progress", run, data::backup_progress)?;
+            let progress = act("progress.json", run)?;
             let text = data::shown(&progress["text"]);
             let copied = size(progress["bytes"].as_u64().unwrap_or_default());
             if progress["is_done"] == true {

@@ -10,8 +10,7 @@ use treewarden_cluster::{
 
 /// The reason why a node would not start.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum CheckError {
+pub(crate) enum CheckError {
     /// The file, or one that it names, cannot be used.
     #[error("{0}")]
     File(NodeFileError),
@@ -44,7 +43,7 @@ fn describe(error: &NodeError) -> String {
 /// # Errors
 ///
 /// Returns the error that starting the node would return.
-pub fn file(path: &Path) -> Result<String, CheckError> {
+pub(crate) fn file(path: &Path) -> Result<String, CheckError> {
     let config = NodeConfig::from_file(path).map_err(CheckError::File)?;
     let file = path.display().to_string();
     match config.check() {

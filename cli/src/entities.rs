@@ -9,35 +9,13 @@ use crate::act::{self, Act, ActError, data};
 
 /// The entities to show.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Query {
+pub(crate) struct Query {
     /// The address of the service's dashboard, as `HOST:PORT` or a URL.
-    pub addr: String,
+    pub(crate) addr: String,
     /// The entity type. `None` selects all types.
-    pub kind: Option<String>,
+    pub(crate) kind: Option<String>,
     /// The key to locate. `None` shows a summary of the type.
-    pub key: Option<String>,
-}
-
-/// The former name of [`Query`].
-#[deprecated(since = "0.1.2", note = "renamed to `Query`")]
-pub type Look = Query;
-
-impl Query {
-    /// Creates a query for all entity types at the default address.
-    pub fn new() -> Self {
-        Self {
-            addr: treewarden_operate::api_client::ADDR.into(),
-            kind: None,
-            key: None,
-        }
-    }
-}
-
-impl Default for Query {
-    fn default() -> Self {
-        Self::new()
-    }
+    pub(crate) key: Option<String>,
 }
 
 /// Writes the state of the selected entities to `out`.
@@ -45,7 +23,7 @@ impl Default for Query {
 /// # Errors
 ///
 /// Fails if the service cannot be reached, or has no such entity type.
-pub fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
+pub(crate) fn run(query: &Query, out: &mut dyn Write) -> Result<(), ActError> {
     let kinds = act::subjects(&query.addr, "entities/", "show")?;
     let is_selected = |kind: &&String| query.kind.as_ref().is_none_or(|wanted| wanted == *kind);
     let selected: Vec<&String> = kinds.iter().filter(is_selected).collect();
@@ -109,7 +87,7 @@ pub(crate) fn write_stored(
 
     let mut next = Some(first.unwrap_or_default());
     while let Some(value) = next {
-        let page = act::read(&act, (verb, &value), data::page)?;
+        let page = act::read(&act, (verb, &value))?;
         for line in page["lines"].as_array().into_iter().flatten() {
             writeln!(out, "{}", data::shown(line)).map_err(ActError::Terminal)?;
         }

@@ -24,16 +24,15 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub fn fetch(addr: &str, kind: &str, key: &str, wants_content: bool) -> Result<Value, ActError> {
     let kinds = act::subjects(addr, "entities/", "inspect")?;
     if !kinds.iter().any(|known| known == kind) {
-        // An empty list has two causes: the app has no entity types, or the service does not
-        // support this command.
+        // An empty list has two causes: the app has no entity types, or the service is not an
+        // app.
         let known = if !kinds.is_empty() {
             escape::line(&kinds.join(", "))
         } else if !pending::apps(addr)?.is_empty() {
             "none".into()
         } else {
             return Err(ActError::Usage(
-                "the service is not an app, or runs an earlier release; use `treewarden entities`"
-                    .into(),
+                "the service is not an app; use `treewarden entities`".into(),
             ));
         };
         return Err(ActError::Usage(format!(

@@ -9,8 +9,8 @@ use crate::command::{ADDRESS_HELP, address};
 
 /// Show or upgrade the stored formats of an app
 ///
-/// A service that release 0.1.2 has created keeps that release's formats, so
-/// that you can roll back. Upgrade them once all nodes run this release.
+/// An app keeps the formats with which its data was created, until you upgrade
+/// them. A deploy never changes them.
 #[derive(clap::Args)]
 #[command(verbatim_doc_comment, after_help = ADDRESS_HELP)]
 pub(crate) struct Args {
@@ -30,9 +30,8 @@ enum Command {
     Status,
     /// Switch to the newest formats permanently, and wait for the migration
     ///
-    /// The command refuses while a node runs an earlier release or does not
-    /// respond. The migration continues if you interrupt the command, and
-    /// repeating it is safe.
+    /// The command refuses while a node does not respond. The migration continues
+    /// if you interrupt the command, and repeating it is safe.
     #[command(verbatim_doc_comment)]
     Upgrade {
         /// A member of the cluster that never runs this app; can be repeated
@@ -72,9 +71,7 @@ impl Args {
     fn app_name(&self) -> Result<String, ActError> {
         let apps = act::subjects(&self.at, "formats/", "upgrade")?;
         match (&self.app, &apps[..]) {
-            (_, []) => Err(ActError::Usage(
-                "this process runs no app, or release 0.1.2 or earlier".into(),
-            )),
+            (_, []) => Err(ActError::Usage("this process runs no app".into())),
             (None, [only]) => Ok(only.clone()),
             (Some(app), _) if apps.contains(app) => Ok(app.clone()),
             _ => Err(ActError::Usage(format!("pass --app with one of {apps:?}"))),

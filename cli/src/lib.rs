@@ -1,35 +1,36 @@
-//! The implementation of the `treewarden` command, for programs that want to do the same work.
-//!
-//! **Maturity: beta.** It is complete, but still being hardened.
+//! The implementation of the `treewarden` command. This is an internal API, and can change in any
+//! release.
 //!
 //! [`run`] executes a whole command line. Each module implements the subcommand of the same name.
 //! The feature `s3` lets `backup` and `restore` read backups in object storage.
 
 #![forbid(unsafe_code)]
 
-pub mod act;
-pub mod audit;
+mod act;
 mod backup;
 mod call;
-pub mod chaos;
-pub mod check;
+mod chaos;
+mod check;
 mod command;
 #[cfg(unix)]
 mod dev;
-pub mod entities;
-pub mod entity;
+mod entities;
 mod escape;
 mod formats;
-pub mod member;
-pub mod new;
+mod member;
+mod new;
 mod nodes;
 mod pending;
-pub mod store;
-pub mod top;
-pub mod voters;
+mod store;
+mod voters;
 
-#[doc(inline)]
-pub use treewarden_certs as certs;
+// Tests in other packages render reports with these modules.
+#[doc(hidden)]
+pub mod audit;
+#[doc(hidden)]
+pub mod entity;
+#[doc(hidden)]
+pub mod top;
 
 #[doc(hidden)]
 pub use command::definition;

@@ -19,21 +19,21 @@ const LEAVE_WITHIN: Duration = Duration::from_secs(10);
 
 /// The configuration of a member that has no configuration file.
 #[derive(Debug)]
-pub struct Plan {
+pub(crate) struct Plan {
     /// The member's name.
-    pub node: String,
+    pub(crate) node: String,
     /// The cluster's name.
-    pub cluster: String,
+    pub(crate) cluster: String,
     /// The address to listen on.
-    pub bind: SocketAddr,
+    pub(crate) bind: SocketAddr,
     /// The address at which others reach the member, if it differs from `bind`.
-    pub advertise: Option<SocketAddr>,
+    pub(crate) advertise: Option<SocketAddr>,
     /// The seeds through which to join the cluster.
-    pub seeds: Vec<Seed>,
+    pub(crate) seeds: Vec<Seed>,
     /// The file with the gossip key. Without one, gossip is not encrypted.
-    pub key: Option<PathBuf>,
+    pub(crate) key: Option<PathBuf>,
     /// The timing of failure detection.
-    pub preset: Preset,
+    pub(crate) preset: Preset,
 }
 
 impl Plan {
@@ -41,7 +41,7 @@ impl Plan {
     ///
     /// # Errors
     /// Fails if the key cannot be read.
-    pub fn into_config(self) -> Result<AgentConfig, MemberError> {
+    pub(crate) fn into_config(self) -> Result<AgentConfig, MemberError> {
         let security = match &self.key {
             Some(path) => Security::Keyring(read_keys(path)?),
             None => Security::PlaintextForLoopback,
@@ -61,7 +61,7 @@ impl Plan {
 ///
 /// # Errors
 /// Returns [`MemberError::File`] if the file is invalid or has no `key_file`.
-pub fn config_from_file(path: &Path) -> Result<AgentConfig, MemberError> {
+pub(crate) fn config_from_file(path: &Path) -> Result<AgentConfig, MemberError> {
     let config = NodeConfig::from_file(path).map_err(MemberError::File)?;
     config.into_membership_alone().map_err(|_| {
         MemberError::File(NodeFileError {
@@ -75,8 +75,7 @@ pub fn config_from_file(path: &Path) -> Result<AgentConfig, MemberError> {
 /// The reason why a member failed. Except for [`Output`](Self::Output), it has not contacted the
 /// cluster.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum MemberError {
+pub(crate) enum MemberError {
     /// The configuration file is invalid.
     #[error("{0}")]
     File(#[source] NodeFileError),
@@ -112,7 +111,7 @@ pub enum MemberError {
 ///
 /// # Errors
 /// Fails if the member cannot start, or if `out` cannot be written.
-pub fn run(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberError> {
+pub(crate) fn run(config: AgentConfig, out: &mut impl Write) -> Result<(), MemberError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

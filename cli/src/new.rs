@@ -8,9 +8,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// The repository URL in the crates' metadata.
-pub const REPOSITORY: &str = env!("CARGO_PKG_REPOSITORY");
-
 /// The maximum length of a name, which becomes part of addresses, paths and variables.
 const NAME_MAX: usize = 64;
 
@@ -139,8 +136,7 @@ impl Template {
 
 /// The source of the new service's dependency on Treewarden.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Source {
+pub(crate) enum Source {
     /// A Git repository.
     Git {
         /// The repository's URL.
@@ -172,8 +168,7 @@ impl Source {
 
 /// The reason why a service was not generated.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum NewError {
+pub(crate) enum NewError {
     /// The last component of the path is not a valid service name.
     #[error("{name:?} is not a valid service name: {wrong}{}", better.as_ref().map(|name| format!("; try {name:?}")).unwrap_or_default())]
     Name {
@@ -206,7 +201,7 @@ pub enum NewError {
 impl NewError {
     /// Returns whether the arguments were invalid.
     #[must_use]
-    pub fn is_of_input(&self) -> bool {
+    pub(crate) fn is_of_input(&self) -> bool {
         !matches!(self, Self::Write { .. })
     }
 }
@@ -354,7 +349,7 @@ fn is_in_workspace(folder: &Path) -> bool {
 ///
 /// Fails if the name or the source is invalid, or if the directory exists or cannot be written.
 /// Nothing is left behind.
-pub fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
+pub(crate) fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
     generate(folder, source, Template::Plain)
 }
 
@@ -363,7 +358,7 @@ pub fn write(folder: &Path, source: &Source) -> Result<String, NewError> {
 /// # Errors
 ///
 /// See [`write()`]. The name has at most 48 characters.
-pub fn write_durable(folder: &Path, source: &Source) -> Result<String, NewError> {
+pub(crate) fn write_durable(folder: &Path, source: &Source) -> Result<String, NewError> {
     generate(folder, source, Template::Durable)
 }
 
@@ -372,7 +367,7 @@ pub fn write_durable(folder: &Path, source: &Source) -> Result<String, NewError>
 /// # Errors
 ///
 /// See [`write()`]. The name has at most 47 characters.
-pub fn write_cluster(folder: &Path, source: &Source) -> Result<String, NewError> {
+pub(crate) fn write_cluster(folder: &Path, source: &Source) -> Result<String, NewError> {
     generate(folder, source, Template::Cluster)
 }
 

@@ -20,7 +20,7 @@ pub(crate) struct Args {
     at: String,
 }
 
-/// Returns the names of the apps in a process, unless it runs release 0.1.5 or earlier.
+/// Returns the names of the apps in a process.
 pub(crate) fn apps(addr: &str) -> Result<Vec<String>, ActError> {
     let name = |path: &String| match path.split_once('/')? {
         (app, "pending") => Some(app.to_owned()),
@@ -34,9 +34,7 @@ impl Args {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<(), ActError> {
         let apps = apps(&self.at)?;
         if apps.is_empty() {
-            return Err(ActError::Usage(
-                "this process runs no app, or release 0.1.5 or earlier".into(),
-            ));
+            return Err(ActError::Usage("this process runs no app".into()));
         }
 
         let by = act::user_or("treewarden pending");

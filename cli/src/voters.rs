@@ -11,10 +11,8 @@ use treewarden_cluster::node::{NodeConfig, NodeFileError};
 use treewarden_consensus::control::{self, ControlError, Order};
 use treewarden_consensus::{RecoverError, Recovered, Report};
 
-use crate::command::{self, Command};
-
 /// The notes at the end of `treewarden voters --help`.
-pub const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 Run the command on a voter's machine, as the voter's user, with --config or --dir. It
 uses a socket in the voter's directory, so it needs no certificate, adds no member to
 the cluster, and works during a network outage. See docs/concepts/consensus.md.
@@ -80,7 +78,7 @@ enum Verb {
 
 /// The result of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ended {
+pub(crate) enum Ended {
     /// The change was made, or the Raft store is healthy.
     Fine,
     /// The Raft store needs attention. The output says why.
@@ -89,8 +87,7 @@ pub enum Ended {
 
 /// The reason why a command failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum VotersError {
+pub(crate) enum VotersError {
     /// The arguments are invalid.
     #[error("{0}")]
     Usage(String),
@@ -115,39 +112,15 @@ pub enum VotersError {
 }
 
 impl VotersError {
-    /// Returns whether the arguments were invalid.
-    #[must_use]
-    pub fn is_usage(&self) -> bool {
-        matches!(self, Self::Usage(_))
-    }
-
     /// Returns the exit code of the command, as described in [`HELP`].
     #[must_use]
-    pub fn exit_code(&self) -> u8 {
+    pub(crate) fn exit_code(&self) -> u8 {
         match self {
             Self::Usage(_) | Self::File(_) | Self::NoSection(_) => 2,
             Self::Control(ControlError::NoVoter { .. }) => 2,
             Self::Recover(error) if error.is_usage_error() => 2,
             Self::Control(_) | Self::Refused(_) | Self::Recover(_) | Self::Output(_) => 1,
         }
-    }
-}
-
-impl From<lexopt::Error> for VotersError {
-    fn from(error: lexopt::Error) -> Self {
-        Self::Usage(error.to_string())
-    }
-}
-
-/// Runs `treewarden voters` with the remaining arguments of `args`, and writes its output to `out`.
-///
-/// # Errors
-///
-/// Fails if the arguments are invalid, or if the command cannot be completed.
-pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, VotersError> {
-    match command::parse_rest("voters", args, out, VotersError::Usage, VotersError::Output)? {
-        Some(Command::Voters(args)) => execute(args, out),
-        _ => Ok(Ended::Fine),
     }
 }
 

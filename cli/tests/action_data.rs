@@ -1,4 +1,4 @@
-//! The commands read the results of actions as data, and convert the texts of earlier releases.
+//! The commands read the results of actions as data.
 
 use std::net::SocketAddr;
 
@@ -38,53 +38,42 @@ fn output(actions: Vec<Action>, arguments: &[&str]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn pages_of_keys_are_followed_in_both_forms() {
+async fn pages_of_keys_are_followed() {
     let path = "entities/users";
     let arguments = ["entities", "users", "--keys"];
-    let released = replying(path, "keys", &[("", "1\nnext: 1"), ("1", "2")]);
-    assert_eq!(output(vec![released], &arguments), "1\n2\n");
-
     let pages = &[
         ("", r#"{"lines":["1"],"next":"1"}"#),
         ("1", r#"{"lines":["2"],"next":null}"#),
     ];
-    let current = vec![
+    let actions = vec![
         replying(path, "keys", &[("", "a text with new wording")]),
         replying(path, "keys.json", pages).for_programs(),
     ];
-    assert_eq!(output(current, &arguments), "1\n2\n");
+    assert_eq!(output(actions, &arguments), "1\n2\n");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn end_of_a_removal_is_recognized_in_both_forms() {
-    for progress in [
-        replying("nodes", "progress", &[("c", "done: c has left")]),
-        replying(
-            "nodes",
-            "progress.json",
-            &[("c", r#"{"is_done":true,"text":"c has left"}"#)],
-        ),
-    ] {
-        let remove = replying("nodes", "remove", &[("c", "started")]);
-        let actions = vec![remove, progress.for_programs()];
-        let text = output(actions, &["nodes", "remove", "c", "--yes"]);
-        assert_eq!(text, "started\ndone: c has left\n");
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn backup_of_an_earlier_release_is_followed() {
+async fn end_of_a_removal_is_recognized() {
+    let done = &[("c", r#"{"is_done":true,"text":"c has left"}"#)];
     let actions = vec![
-        replying(
-            "backup/shop",
-            "start",
-            &[("incremental", "started the run 7")],
-        ),
-        replying(
-            "backup/shop",
-            "progress",
-            &[("7", "done b1 full 3 0 /my backups")],
-        ),
+        replying("nodes", "remove", &[("c", "started")]),
+        replying("nodes", "progress.json", done).for_programs(),
+    ];
+    let text = output(actions, &["nodes", "remove", "c", "--yes"]);
+    assert_eq!(text, "started\ndone: c has left\n");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backup_is_followed_until_it_is_done() {
+    const DONE: &str = r#"{
+        "is_done": true, "text": "took the full backup b1",
+        "journals": 3, "bytes": 0, "dir": "/my backups"
+    }"#;
+    let path = "backup/shop";
+    let actions = vec![
+        replying(path, "start", &[]),
+        replying(path, "start.json", &[("incremental", r#"{"run":"7"}"#)]).for_programs(),
+        replying(path, "progress.json", &[("7", DONE)]).for_programs(),
     ];
     let text = output(actions, &["backup"]);
     assert!(

@@ -7,8 +7,8 @@ use std::{
     time::Duration,
 };
 
-use treewarden_chaos::{Chaos, Settings, client};
-use treewarden_operate::Operate;
+use treewarden_chaos::{Chaos, Settings};
+use treewarden_operate::{Operate, api_client as client};
 use treewarden_runtime::{Actor, Context, Failure, Reply, System};
 use treewarden_supervisor::Supervisor;
 use treewarden_test_support::{TempDir, temp_dir, this_test, until_blocking as until};

@@ -9,8 +9,8 @@ use std::{
     time::Duration,
 };
 
+use treewarden_certs::{Authority, Issued};
 use treewarden_chaos::{Chaos, Settings, experiment};
-use treewarden_cli::certs::{Authority, Issued};
 use treewarden_cluster::{
     Node, NodeConfig,
     node::{Key, Preset},

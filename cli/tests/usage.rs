@@ -156,23 +156,3 @@ fn no_error_shows_the_password_of_a_url() {
         }
     }
 }
-
-#[test]
-fn the_library_still_takes_a_lexopt_parser() {
-    let store = |args: &[&str]| {
-        let mut out = Vec::new();
-        let ended = treewarden_cli::store::run(lexopt::Parser::from_args(args), &mut out);
-        ended.map(|_| String::from_utf8(out).unwrap())
-    };
-    assert!(
-        store(&["--help"])
-            .unwrap()
-            .contains(treewarden_cli::store::HELP.trim())
-    );
-    assert!(!store(&["info", "/nonexistent"]).unwrap_err().is_usage());
-    let error = store(&["postgres://app:s3cret@db/shop"]).unwrap_err();
-    assert!(
-        error.is_usage() && !error.to_string().contains("s3cret"),
-        "{error}"
-    );
-}

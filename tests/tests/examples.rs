@@ -2,7 +2,7 @@
 
 use std::{net::TcpStream, thread};
 
-use treewarden_cli::certs::{self, Plan};
+use treewarden_certs::{self as certs, Plan};
 use treewarden_test_support::built;
 use treewarden_test_support::run::Run;
 use treewarden_test_support::{temp_dir, until_blocking};

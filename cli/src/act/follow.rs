@@ -11,11 +11,10 @@ use std::{
 use serde_json::{Value, json};
 use treewarden_operate::api_client::{self as client, Response, encoded, plain};
 
-use super::data::{self, FromText};
-use super::{Act, ActError};
+use super::{Act, ActError, data};
 
-/// The timeout for starting an action. Release 0.1.3 responds only once the action has finished.
-const START_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+/// The timeout for starting an action. It is longer than that of a poll, which can be retried.
+const START_TIMEOUT: Duration = Duration::from_secs(80);
 const POLL_TIMEOUT: Duration = Duration::from_secs(20);
 const POLL_EVERY: Duration = Duration::from_millis(500);
 /// How long polls may fail, for example while a tunnel reconnects.
@@ -43,10 +42,9 @@ pub(super) fn send_for_data(
     addr: &str,
     by: &str,
     (path, verb, value): (&str, &str, &str),
-    from_text: FromText,
 ) -> Result<Value, ActError> {
-    let send = |verb: &str| final_response(addr, by, (path, verb, value));
-    data::request(verb, from_text, send)?.map_err(ActError::Refused)
+    let response = final_response(addr, by, (path, &format!("{verb}.json"), value))?;
+    data::of(&response).map_err(ActError::Refused)
 }
 
 fn final_response(
@@ -83,7 +81,7 @@ pub(crate) fn follow_progress(
     loop {
         sleep(POLL_EVERY);
         let order = (&*start.path, "progress", value);
-        let poll = || send_for_data(&start.addr, &start.by, order, data::progress);
+        let poll = || send_for_data(&start.addr, &start.by, order);
         let progress = match retried(&mut lines, poll) {
             // A migration continues while its status is unavailable.
             Err(ActError::Refused(why)) if start.path.starts_with("formats/") => {

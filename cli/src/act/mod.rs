@@ -19,26 +19,25 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// An action to perform, or a target whose actions to list.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Act {
+pub(crate) struct Act {
     /// The address of the service's dashboard, as `HOST:PORT` or a URL.
-    pub addr: String,
+    pub(crate) addr: String,
     /// The target, such as `/app/mail`, `node` or `member/b`. An empty path selects all targets
     /// outside of supervision trees.
-    pub path: String,
+    pub(crate) path: String,
     /// The action. `None` lists the available ones.
-    pub verb: Option<String>,
+    pub(crate) verb: Option<String>,
     /// The action's value, if it takes one.
-    pub value: Option<String>,
+    pub(crate) value: Option<String>,
     /// The operator's name, which the service records.
-    pub by: String,
+    pub(crate) by: String,
     /// Whether to skip the confirmation.
-    pub is_confirmed: bool,
+    pub(crate) is_confirmed: bool,
 }
 
 impl Act {
     /// Creates a request that lists the actions of `path` at the default address.
-    pub fn new(path: impl Into<String>) -> Self {
+    pub(crate) fn new(path: impl Into<String>) -> Self {
         Self {
             addr: client::ADDR.into(),
             path: path.into(),
@@ -59,7 +58,6 @@ pub(crate) fn user_or(fallback: &str) -> String {
 
 /// The reason why an action failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
 pub enum ActError {
     /// The address did not respond as a dashboard.
     #[error(
@@ -92,7 +90,7 @@ pub enum ActError {
 
 impl ActError {
     /// Returns whether the arguments were invalid.
-    pub fn is_usage(&self) -> bool {
+    pub(crate) fn is_usage(&self) -> bool {
         matches!(self, Self::Usage(_))
     }
 }
@@ -104,7 +102,11 @@ impl ActError {
 /// # Errors
 ///
 /// Fails if the service cannot be reached, or if the action is invalid, unconfirmed or rejected.
-pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<(), ActError> {
+pub(crate) fn run(
+    act: &Act,
+    answers: &mut dyn BufRead,
+    out: &mut dyn Write,
+) -> Result<(), ActError> {
     let offered = offered_for(act)?;
     let Some(verb) = &act.verb else {
         return write!(out, "{}", list(act, &offered)).map_err(ActError::Terminal);
@@ -115,10 +117,7 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
 
     let path = action["path"].as_str().unwrap_or_default();
     let effect = plain(action["effect"].as_str().unwrap_or_default());
-    // A read-only action needs no confirmation. Up to release 0.1.5, a service does not send this
-    // field, and ends the description of the effect with a fixed sentence instead.
-    let is_read_only = action["is_read_only"].as_bool();
-    let is_read_only = is_read_only.unwrap_or_else(|| effect.ends_with("Changes nothing."));
+    let is_read_only = action["is_read_only"] == true;
     if !act.is_confirmed && !is_read_only {
         let path = escape::line(path);
         let asked =
@@ -137,16 +136,12 @@ pub fn run(act: &Act, answers: &mut dyn BufRead, out: &mut dyn Write) -> Result<
 }
 
 /// Performs the read-only action `verb` at the path of `act`, and returns its result as [data].
-pub(crate) fn read(
-    act: &Act,
-    (verb, value): (&str, &str),
-    from_text: data::FromText,
-) -> Result<Value, ActError> {
+pub(crate) fn read(act: &Act, (verb, value): (&str, &str)) -> Result<Value, ActError> {
     let offered = offered_for(act)?;
     let path = find(act, &offered, verb)?["path"]
         .as_str()
         .unwrap_or_default();
-    follow::send_for_data(&act.addr, &act.by, (path, verb, value), from_text)
+    follow::send_for_data(&act.addr, &act.by, (path, verb, value))
 }
 
 fn offered_for(act: &Act) -> Result<Vec<Value>, ActError> {

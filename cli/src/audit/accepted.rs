@@ -23,30 +23,28 @@ const FIELDS: [&str; 4] = ["finding", "path", "reason", "until"];
 
 /// An audit finding that is accepted until a given date.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Accepted {
     /// The name of the finding.
-    pub finding: String,
+    pub(crate) finding: String,
     /// The affected path. A final `*` matches any rest of the path.
-    pub path: String,
+    pub(crate) path: String,
     /// The reason for accepting it.
-    pub reason: String,
+    pub(crate) reason: String,
     /// The last day on which it is accepted.
     pub until: Date,
 }
 
 /// An error in a file of accepted findings.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub struct AcceptedError {
     /// The file's path. It is empty for [`Accepted::from_toml`].
-    pub file: PathBuf,
+    pub(crate) file: PathBuf,
     /// The line, from 1, or 0 for the whole file.
-    pub line: usize,
+    pub(crate) line: usize,
     /// The field's name. It is empty if the error is not about a known field.
-    pub field: &'static str,
+    pub(crate) field: &'static str,
     /// The cause and the remedy.
-    pub why: String,
+    pub(crate) why: String,
 }
 
 impl fmt::Display for AcceptedError {
@@ -70,7 +68,7 @@ impl Accepted {
     /// # Errors
     ///
     /// Returns the first problem, with its line and the remedy.
-    pub fn from_file(path: &Path) -> Result<Vec<Self>, AcceptedError> {
+    pub(crate) fn from_file(path: &Path) -> Result<Vec<Self>, AcceptedError> {
         let read = text::read(path).map_err(|error| AcceptedError {
             file: PathBuf::new(),
             line: 0,

@@ -14,7 +14,7 @@ use treewarden_operate::api_client::{self as client, redacted};
 
 pub use self::{
     accepted::{Accepted, AcceptedError},
-    report::{Answer, Finding, Report},
+    report::{Answer, Report},
 };
 
 /// The timeout for one node's findings.
@@ -22,8 +22,7 @@ const ANSWER_TIME_MAX: Duration = Duration::from_secs(30);
 
 /// The reason why an audit failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum AuditError {
+pub(crate) enum AuditError {
     /// The request to a node failed.
     #[error(
         "no answer from {addr}: {error}; check that this is the address of the dashboard (by default, the port after the metrics port, on loopback)"
@@ -34,8 +33,7 @@ pub enum AuditError {
         /// The cause.
         error: io::Error,
     },
-    /// The response is not an audit. The address may not be a dashboard, or may run an older
-    /// release.
+    /// The response is not an audit. The address may not be a dashboard.
     #[error("cannot audit {addr}, because of an unexpected response: {said}")]
     Foreign {
         /// The node's address.
@@ -53,21 +51,20 @@ pub enum AuditError {
 
 impl AuditError {
     /// Returns whether an input file was invalid.
-    pub fn is_usage(&self) -> bool {
+    pub(crate) fn is_usage(&self) -> bool {
         matches!(self, Self::Accepted(_) | Self::Manifest(_))
     }
 }
 
 /// The services to audit, and the files to compare them with.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Audit {
+pub(crate) struct Audit {
     /// The addresses of the dashboards, each as `HOST:PORT` or a URL.
-    pub addrs: Vec<String>,
+    pub(crate) addrs: Vec<String>,
     /// A file of [`Accepted`] findings.
-    pub accepted: Option<PathBuf>,
+    pub(crate) accepted: Option<PathBuf>,
     /// A Kubernetes manifest with the service's workload.
-    pub manifest: Option<PathBuf>,
+    pub(crate) manifest: Option<PathBuf>,
 }
 
 /// Audits all nodes concurrently, and marks the accepted findings.
@@ -76,7 +73,7 @@ pub struct Audit {
 ///
 /// Fails if a file is invalid, or if any node does not respond, because a partial audit would hide
 /// findings. The files are read first.
-pub fn run(audit: &Audit) -> Result<Report, AuditError> {
+pub(crate) fn run(audit: &Audit) -> Result<Report, AuditError> {
     let accepted = audit.accepted.as_deref().map(Accepted::from_file);
     let accepted = accepted.transpose().map_err(AuditError::Accepted)?;
     let manifest = audit.manifest.as_deref().map(manifest::query);

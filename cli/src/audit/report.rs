@@ -10,12 +10,11 @@ use super::Accepted;
 
 /// The response of one node.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Answer {
     /// The node's address.
-    pub addr: String,
+    pub(crate) addr: String,
     /// The body of its `/api/audit` response.
-    pub body: Value,
+    pub(crate) body: Value,
 }
 
 impl Answer {
@@ -30,17 +29,16 @@ impl Answer {
 
 /// An audit finding, on one node or on several.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Finding {
+pub(crate) struct Finding {
     /// The finding as the service reports it, with `name`, `risk`, `path`, `reason`, `then`,
     /// `remedy` and `runbook`.
-    pub body: Value,
+    pub(crate) body: Value,
     /// The addresses of the nodes that report it.
-    pub nodes: Vec<String>,
+    pub(crate) nodes: Vec<String>,
     /// The entry that accepts it, even if that entry has expired.
-    pub accepted: Option<Accepted>,
+    pub(crate) accepted: Option<Accepted>,
     /// Whether no entry accepts it today.
-    pub is_new: bool,
+    pub(crate) is_new: bool,
 }
 
 impl Finding {
@@ -51,14 +49,13 @@ impl Finding {
 
 /// The result of an audit.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Report {
     /// All findings, including the accepted ones, worst first.
-    pub findings: Vec<Finding>,
+    pub(crate) findings: Vec<Finding>,
     /// The least number of further findings that the nodes omitted. Nodes can omit the same ones.
-    pub left_out: u64,
+    pub(crate) left_out: u64,
     /// The accepted entries that match no finding, and cannot match an omitted one.
-    pub unused: Vec<Accepted>,
+    pub(crate) unused: Vec<Accepted>,
 }
 
 impl Report {
@@ -119,7 +116,7 @@ impl Report {
     }
 
     /// Returns whether any finding is not accepted.
-    pub fn has_new(&self) -> bool {
+    pub(crate) fn has_new(&self) -> bool {
         self.left_out > 0 || self.findings.iter().any(|finding| finding.is_new)
     }
 
@@ -193,14 +190,8 @@ impl Report {
         text
     }
 
-    /// The former name of [`to_text`](Self::to_text).
-    #[deprecated(since = "0.1.2", note = "renamed to `to_text`")]
-    pub fn in_words(&self) -> String {
-        self.to_text()
-    }
-
     /// Returns the report as JSON.
-    pub fn to_json(&self) -> Value {
+    pub(crate) fn to_json(&self) -> Value {
         let accepted = |entry: &Accepted| json!({ "finding": entry.finding, "path": entry.path, "reason": entry.reason, "until": entry.until.to_string() });
         let finding = |finding: &Finding| {
             let mut body = finding.body.clone();

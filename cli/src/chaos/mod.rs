@@ -8,20 +8,18 @@ use std::{
 };
 
 use treewarden_chaos::{
-    Experiment, Monkey, MonkeyError, client,
+    Experiment, Monkey, MonkeyError,
     experiment::{FileError, Report, RunError},
 };
+use treewarden_operate::api_client as client;
 
-use crate::{
-    act::{self, Act, ActError},
-    command::{self, Command},
-};
+use crate::act::{self, Act, ActError};
 
 pub(crate) use self::args::Args;
 use self::args::Verb;
 
 /// The notes at the end of `treewarden chaos --help`.
-pub const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 The service must be started with TREEWARDEN_CHAOS=on. Every fault expires, even if
 this command is killed. docs/operations/chaos.md describes the experiment files.
 
@@ -37,7 +35,7 @@ Exit codes:
 
 /// The result of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ended {
+pub(crate) enum Ended {
     /// All experiments held, or the command had none to run.
     Fine,
     /// An experiment failed, was inconclusive, or has a fault that would not start. The output
@@ -47,8 +45,7 @@ pub enum Ended {
 
 /// The reason why a command failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum ChaosError {
+pub(crate) enum ChaosError {
     /// The arguments are invalid.
     #[error("{0}")]
     Usage(String),
@@ -70,37 +67,13 @@ pub enum ChaosError {
 }
 
 impl ChaosError {
-    /// Returns whether the arguments were invalid.
-    #[must_use]
-    pub fn is_usage(&self) -> bool {
-        matches!(self, Self::Usage(_))
-    }
-
     /// Returns the exit code of the command, as described in [`HELP`].
     #[must_use]
-    pub fn exit_code(&self) -> u8 {
+    pub(crate) fn exit_code(&self) -> u8 {
         match self {
             Self::Usage(_) | Self::Files(_) => 2,
             Self::Run(_) | Self::Stop(_) | Self::Report(..) | Self::Output(_) => 1,
         }
-    }
-}
-
-impl From<lexopt::Error> for ChaosError {
-    fn from(error: lexopt::Error) -> Self {
-        Self::Usage(error.to_string())
-    }
-}
-
-/// Runs `treewarden chaos` with the remaining arguments of `args`, and writes its output to `out`.
-///
-/// # Errors
-///
-/// Fails if the arguments are invalid, or if the command cannot be completed.
-pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, ChaosError> {
-    match command::parse_rest("chaos", args, out, ChaosError::Usage, ChaosError::Output)? {
-        Some(Command::Chaos(args)) => execute(&args, out),
-        _ => Ok(Ended::Fine),
     }
 }
 

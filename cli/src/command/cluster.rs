@@ -3,12 +3,13 @@
 use std::{io, net::SocketAddr, path::PathBuf};
 
 use clap::{Args, ValueEnum};
+use treewarden_certs as certs;
 use treewarden_cluster::agent::{AgentError, Preset, Seed, seeds_from_env};
 use treewarden_operate::address;
 
 use super::{Failure, INVALID, print, up_to};
 use crate::{
-    certs, check,
+    check,
     member::{self, MemberError},
 };
 

@@ -86,29 +86,6 @@ fn usage_message(error: &clap::Error) -> String {
     message.trim_end().to_owned()
 }
 
-/// Parses the arguments after `subcommand`, for the public `run` functions that take a
-/// `lexopt::Parser`. If they ask for help, writes it to `out` and returns `None`.
-pub(crate) fn parse_rest<E>(
-    subcommand: &str,
-    mut rest: lexopt::Parser,
-    out: &mut dyn Write,
-    usage: fn(String) -> E,
-    output: fn(io::Error) -> E,
-) -> Result<Option<Command>, E>
-where
-    E: From<lexopt::Error>,
-{
-    let args = [subcommand.into()].into_iter().chain(rest.raw_args()?);
-    let args: Vec<OsString> = args.collect();
-    match parse(&args) {
-        Ok(command) => Ok(Some(command)),
-        Err(error) if error.use_stderr() => {
-            Err(usage(secrets::redact(&usage_message(&error), &args)))
-        }
-        Err(help) => write!(out, "{help}").map(|()| None).map_err(output),
-    }
-}
-
 /// The exit code of an unsuccessful command, and its messages for the standard error.
 struct Failure {
     code: u8,

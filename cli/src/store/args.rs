@@ -87,16 +87,16 @@ pub(super) enum Verb {
         /// Also grant this role the privileges that a service needs
         #[arg(long, value_name = "ROLE")]
         role: Option<String>,
-        /// Print only what a schema from release 0.1.2 lacks
+        /// Print only the tables for rows and for identical replicas, to add them to an existing schema
         #[arg(long)]
         upgrade: bool,
-        /// Print only the table for identical replicas, which a schema from release 0.1.3 lacks
+        /// Print only the tables for identical replicas, to add them to an existing schema
         #[arg(long, conflicts_with = "upgrade")]
         replicas: bool,
         #[command(flatten)]
         objects: TargetObjects,
     },
-    /// Convert PostgreSQL tables to format 2, which older releases cannot open
+    /// Convert PostgreSQL tables from format 1 to format 2
     Migrate {
         /// A PostgreSQL URL
         url: OsString,

@@ -12,7 +12,6 @@ mod schemas;
 mod targets;
 pub(crate) mod text;
 
-use std::ffi::OsStr;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -20,12 +19,11 @@ use treewarden_persistence::backup::{Backup, BackupError, Moment};
 
 pub(crate) use self::args::Args;
 use self::args::Verb;
-use self::place::{StoreLocation, is_address};
+use self::place::StoreLocation;
 use self::progress::Shown;
-use crate::command::{self, Command};
 
 /// The notes at the end of `treewarden store --help`.
-pub const HELP: &str = "\
+pub(crate) const HELP: &str = "\
 Except for migrate and take-over, the commands only read an existing store, so its
 service may be running.
 
@@ -47,7 +45,7 @@ Exit codes:
 
 /// The result of a command that ran to completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ended {
+pub(crate) enum Ended {
     /// The command succeeded and found no problems.
     Fine,
     /// The command found problems, and printed them.
@@ -56,8 +54,7 @@ pub enum Ended {
 
 /// The reason why a command failed.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum StoreError {
+pub(crate) enum StoreError {
     /// The arguments are invalid.
     #[error("{0}")]
     Usage(String),
@@ -83,50 +80,14 @@ pub enum StoreError {
 }
 
 impl StoreError {
-    /// Returns whether the arguments were invalid.
-    #[must_use]
-    pub fn is_usage(&self) -> bool {
-        matches!(self, Self::Usage(_))
-    }
-
     /// Returns the exit code of the command, as described in [`HELP`].
     #[must_use]
-    pub fn exit_code(&self) -> u8 {
+    pub(crate) fn exit_code(&self) -> u8 {
         match self {
             Self::Usage(_) | Self::Directory { .. } => 2,
             Self::Backup { source, .. } if source.is_of_input() => 2,
             Self::Backup { .. } | Self::Output(_) => 1,
         }
-    }
-}
-
-impl From<lexopt::Error> for StoreError {
-    fn from(error: lexopt::Error) -> Self {
-        use lexopt::Error::{NonUnicodeValue, ParsingFailed, UnexpectedArgument, UnexpectedValue};
-        let value = match &error {
-            UnexpectedArgument(value) | UnexpectedValue { value, .. } | NonUnicodeValue(value) => {
-                value.as_os_str()
-            }
-            ParsingFailed { value, .. } => value.as_ref(),
-            _ => OsStr::new(""),
-        };
-        Self::Usage(if is_address(value) {
-            "a URL is not allowed in this position".into()
-        } else {
-            error.to_string()
-        })
-    }
-}
-
-/// Runs `treewarden store` with the remaining arguments of `args`, and writes its output to `out`.
-///
-/// # Errors
-///
-/// Fails if the arguments are invalid, or if the command cannot be completed.
-pub fn run(args: lexopt::Parser, out: &mut dyn Write) -> Result<Ended, StoreError> {
-    match command::parse_rest("store", args, out, StoreError::Usage, StoreError::Output)? {
-        Some(Command::Store(args)) => execute(args, out),
-        _ => Ok(Ended::Fine),
     }
 }
 

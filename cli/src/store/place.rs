@@ -266,7 +266,7 @@ mod tests {
             ("postgres://app:s3cret@/shop", None, "?host="),
         ] {
             let error = place(given, schema).expect_err(given);
-            assert!(error.is_usage(), "{error}");
+            assert!(matches!(error, StoreError::Usage(_)), "{error}");
             let error = error.to_string();
             assert!(error.contains(hint) && !error.contains("s3cret"), "{error}");
         }

@@ -23,7 +23,7 @@ use crate::escape;
 pub const ADDR: &str = client::ADDR;
 
 /// The refresh interval.
-pub const EVERY: Duration = Duration::from_secs(2);
+pub(crate) const EVERY: Duration = Duration::from_secs(2);
 /// The timeout after which a busy or paused process is shown as not responding.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(10);
 /// How many children and events are shown.
@@ -34,31 +34,18 @@ const ERROR_MAX: usize = 600;
 
 /// A service to monitor, and the part of its tree to show.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Top {
+pub(crate) struct Top {
     /// The address of the service's dashboard, as `HOST:PORT` or a URL.
-    pub addr: String,
+    pub(crate) addr: String,
     /// The path of the supervisor whose children to show. If it is empty, all trees are shown.
-    pub below: String,
+    pub(crate) below: String,
     /// The text that each shown path must contain. It may be empty.
-    pub search: String,
-}
-
-impl Top {
-    /// Selects all trees of the service at this address.
-    pub fn new(addr: impl Into<String>) -> Self {
-        Self {
-            addr: addr.into(),
-            below: String::new(),
-            search: String::new(),
-        }
-    }
+    pub(crate) search: String,
 }
 
 /// The reason why a service cannot be shown.
 #[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum TopError {
+pub(crate) enum TopError {
     /// The request failed.
     #[error(
         "no answer from {addr}: {error}; check that this is the address of the dashboard (by default, the port after the metrics port, on loopback)"
@@ -87,7 +74,7 @@ pub enum TopError {
 /// # Errors
 ///
 /// Fails if the address does not respond as a dashboard.
-pub fn fetch(top: &Top) -> Result<Value, TopError> {
+pub(crate) fn fetch(top: &Top) -> Result<Value, TopError> {
     let away = |error| TopError::Away {
         addr: redacted(&top.addr),
         error,
@@ -118,7 +105,7 @@ pub fn fetch(top: &Top) -> Result<Value, TopError> {
 /// # Errors
 ///
 /// Returns [`TopError::Output`]. A node that does not respond is shown as such, and polled again.
-pub fn watch(tops: &[Top], out: &mut dyn Write) -> Result<(), TopError> {
+pub(crate) fn watch(tops: &[Top], out: &mut dyn Write) -> Result<(), TopError> {
     let mut before = Before::default();
     loop {
         let text = fetch_and_render(tops, &mut before);
@@ -143,7 +130,7 @@ fn fetch_and_render(tops: &[Top], before: &mut Before) -> String {
 }
 
 /// Fetches the states of several nodes concurrently.
-pub fn fetch_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
+pub(crate) fn fetch_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
     std::thread::scope(|scope| {
         let looks: Vec<_> = tops.iter().map(|top| scope.spawn(|| fetch(top))).collect();
         let looks = looks.into_iter().map(|look| look.join());
@@ -154,7 +141,7 @@ pub fn fetch_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
 }
 
 /// Renders several nodes as text, each on one line followed by its problems.
-pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
+pub(crate) fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
     let mut text = format!(
         "{:<22} {:<16} {:>9} {:>9} {:>8}\n",
         "NODE", "service", "running", "waiting", "members"
@@ -203,30 +190,6 @@ pub fn render_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
     text
 }
 
-/// The former name of [`fetch`].
-#[deprecated(since = "0.1.2", note = "renamed to `fetch`")]
-pub fn look(top: &Top) -> Result<Value, TopError> {
-    fetch(top)
-}
-
-/// The former name of [`fetch_all`].
-#[deprecated(since = "0.1.2", note = "renamed to `fetch_all`")]
-pub fn look_at_all(tops: &[Top]) -> Vec<Result<Value, TopError>> {
-    fetch_all(tops)
-}
-
-/// The former name of [`render`].
-#[deprecated(since = "0.1.2", note = "renamed to `render`")]
-pub fn picture(state: &Value, before: &mut Before) -> String {
-    render(state, before)
-}
-
-/// The former name of [`render_all`].
-#[deprecated(since = "0.1.2", note = "renamed to `render_all`")]
-pub fn picture_of_all(tops: &[Top], states: &[Result<Value, TopError>]) -> String {
-    render_all(tops, states)
-}
-
 /// The message counts at the previous refresh, from which [`render`] computes rates.
 #[derive(Debug, Default)]
 pub struct Before(Option<(Instant, HashMap<String, u64>)>);
@@ -237,7 +200,6 @@ pub fn render(state: &Value, before: &mut Before) -> String {
     render_summary(&mut text, state);
     render_findings(&mut text, state);
     service::render(&mut text, &state["service"]);
-    render_members(&mut text, state);
     tree(&mut text, &state["tree"], before);
     render_events(&mut text, state);
     text
@@ -281,29 +243,6 @@ fn render_findings(text: &mut String, state: &Value) {
         let _ = writeln!(text, "    do: {}", shown(&finding["remedy"], 200));
     }
     count_omitted(text, findings, 5);
-}
-
-/// Lists the members of the cluster, unless the service's own view has a table of nodes.
-fn render_members(text: &mut String, state: &Value) {
-    let nodes = state["cluster"].as_array();
-    let nodes = nodes.filter(|_| !service::has_nodes(&state["service"]));
-    for node in nodes.into_iter().flatten() {
-        let _ = write!(
-            text,
-            "\nCLUSTER  {} {}",
-            shown(&node["name"], 20),
-            shown(&node["state"], 12)
-        );
-        for member in node["members"].as_array().into_iter().flatten() {
-            let _ = write!(
-                text,
-                ", {} {}",
-                shown(&member[0], 20),
-                shown(&member[1], 12)
-            );
-        }
-        text.push('\n');
-    }
 }
 
 /// Lists the latest events of this node and of its peers, the newest first.
@@ -469,6 +408,15 @@ mod tests {
 
     use super::*;
 
+    /// Selects all trees of the service at this address.
+    fn top_at(addr: impl Into<String>) -> Top {
+        Top {
+            addr: addr.into(),
+            below: String::new(),
+            search: String::new(),
+        }
+    }
+
     fn state(handled: u64) -> Value {
         json!({
             "system": "shop",
@@ -518,7 +466,7 @@ mod tests {
         let text = render(&state, &mut Before::default());
         assert!(text.contains("x\n    replace the voter\n"), "{text}");
         assert!(text.contains("and 2 more"), "{text}");
-        let text = render_all(&[Top::new("a:1")], &[Ok(state)]);
+        let text = render_all(&[top_at("a:1")], &[Ok(state)]);
         assert!(text.contains("and 4 more"), "{text}");
     }
 
@@ -535,7 +483,7 @@ mod tests {
                 .expect("it reads");
             String::from_utf8_lossy(&asked[..read]).into_owned()
         });
-        let mut top = Top::new(addr.clone());
+        let mut top = top_at(addr.clone());
         top.search = "a b&c#1".into();
         let error = fetch(&top).expect_err("it is no page").to_string();
         assert!(

@@ -22,11 +22,6 @@ pub(super) fn render(text: &mut String, service: &Value) {
     backups(text, service);
 }
 
-/// Returns whether [`render`] shows the nodes. An older service does not report them this way.
-pub(super) fn has_nodes(service: &Value) -> bool {
-    !list(&service["nodes"]).is_empty()
-}
-
 /// Names the nodes that the verdict and the tables cover.
 fn scope(text: &mut String, service: &Value) {
     let nodes = list(&service["nodes"]).len();

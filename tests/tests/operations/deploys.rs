@@ -12,7 +12,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use treewarden_cli::certs;
+use treewarden_certs as certs;
 use treewarden_test_support::{TempDir, free_port, temp_dir, until_blocking};
 
 use super::{Counter, exchange};

@@ -12,7 +12,7 @@ use std::{
 };
 
 use tokio::net::TcpStream;
-use treewarden_cli::certs::{self, Plan};
+use treewarden_certs::{self as certs, Plan};
 use treewarden_test_support::{TempDir, temp_dir, until_async};
 use yaml_rust2::Yaml;
 

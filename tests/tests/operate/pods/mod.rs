@@ -6,7 +6,7 @@
 mod kubelet;
 
 use kubelet::{Kubelet, Pod};
-use treewarden_cli::voters;
+use treewarden_test_support::built;
 use treewarden_test_support::until_async;
 
 const KEYS: [&str; 4] = ["tea", "cups", "milk", "sugar"];
@@ -89,14 +89,11 @@ async fn three_pods_keep_their_data_through_a_rolling_update() {
     // The documented repair makes it ready again.
     let dir = kubelet.volume("data", 0).join("consensus");
     until_async("the voter is replaced", async || {
-        let arguments = [
-            "replace".into(),
-            "shop-2".into(),
-            "--dir".into(),
-            dir.clone(),
-        ];
-        let arguments = lexopt::Parser::from_args(arguments);
-        let replace = move || voters::run(arguments, &mut std::io::stdout()).is_ok();
+        let mut command = std::process::Command::new(built("treewarden"));
+        command
+            .args(["voters", "replace", "shop-2", "--dir"])
+            .arg(&dir);
+        let replace = move || command.status().expect("it starts").success();
         let replaced = tokio::task::spawn_blocking(replace).await;
         replaced.expect("it does not panic") || pods[2].probe("readinessProbe").await.status == 200
     })
