@@ -9,6 +9,7 @@ use treewarden_base::{
 
 /// An invalid field of a fault or an experiment.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub struct FieldError {
     /// The line in the file, from 1, if there is one.
     pub line: Option<usize>,

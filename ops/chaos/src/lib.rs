@@ -1,7 +1,8 @@
 //! Fault injection and chaos experiments for Treewarden services.
 //!
 //! [`Chaos`] injects faults into the current process. An [`Experiment`] injects them into running
-//! services and checks that a steady state holds, and a [`Monkey`] runs experiments at random.
+//! services and checks that a steady state holds, and `treewarden chaos monkey` runs experiments at
+//! random.
 //!
 //! **Maturity: experimental.** It is maintained, but not being extended.
 //!
@@ -74,11 +75,10 @@ pub use experiment::Experiment;
 pub use fields::FieldError;
 pub use keeper::Begun;
 pub use lease::FaultId;
+#[doc(hidden)]
 pub use monkey::{Monkey, MonkeyError};
 pub use order::Order;
 pub use settings::{Settings, SettingsError};
-#[doc(hidden)]
-pub use treewarden_operate::api_client as client;
 pub use window::{Window, WindowError};
 
 /// Parses a duration of at most a year.

@@ -172,12 +172,6 @@ impl Operate {
         self.shared.apply(Change::Started);
     }
 
-    /// The former name of [`mark_started`](Self::mark_started).
-    #[deprecated(since = "0.1.2", note = "renamed to `mark_started`")]
-    pub fn has_started(&self) {
-        self.mark_started()
-    }
-
     /// Takes this node out of service, or puts it back. This only affects `/readyz`.
     ///
     /// In a cluster, use `Node::cordon`, which has the same effect and also informs the other

@@ -89,7 +89,3 @@ pub mod internal {
     pub use crate::memory::{MemoryLimit, memory_limits};
     pub use crate::service::peers::{PEER_TIMEOUT, PEERS, PeerReply, node_report};
 }
-
-/// The former name of [`HealthReason`].
-#[deprecated(since = "0.1.2", note = "renamed to `HealthReason`")]
-pub type Why = HealthReason;

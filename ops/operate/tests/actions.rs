@@ -280,7 +280,7 @@ async fn operator_changes_a_log_level_and_ends_the_change_early() {
 async fn description_of_an_action_does_not_make_it_read_only() {
     let system = System::new("test");
     system.actions().add(|| {
-        let effect = "Deletes the user named Changes nothing.";
+        let effect = "Deletes the user. Changes nothing.";
         let delete = Action::new("users", "delete", effect, async |_| Ok(String::new()));
         Some(vec![delete])
     });
@@ -295,21 +295,6 @@ async fn description_of_an_action_does_not_make_it_read_only() {
             "{path}"
         );
     }
-}
-
-#[tokio::test]
-async fn deprecated_last_sentence_still_makes_an_action_read_only() {
-    let system = System::new("test");
-    system.actions().add(|| {
-        let effect = "Lists the users. Changes nothing.";
-        let list = Action::new("users", "list", effect, async |_| Ok(String::new()));
-        Some(vec![list])
-    });
-    let (_server, _, page) = serve(&Operate::attach(&system));
-
-    let offered = get(page, "/api/actions?path=users").await;
-    let offered: Value = serde_json::from_str(&offered.body).expect("it is JSON");
-    assert_eq!(offered["actions"][0]["is_read_only"], true);
 }
 
 #[tokio::test]

@@ -7,10 +7,10 @@ use std::{
 };
 
 use treewarden_base::{config::Field, text};
+use treewarden_operate::api_client::{ADDR, Address, AddressError};
 
 use super::{Endpoint, Experiment, GameDay, On, Planned, Steady, condition::Condition};
 use crate::{
-    client::{ADDR, Address, AddressError},
     fields::{FieldError, Fields},
     order::{Fault, LinkEffect, Order, Way},
     window::{FORM, Window},

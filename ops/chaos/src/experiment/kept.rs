@@ -37,12 +37,6 @@ pub fn register_reports(system: &System, place: impl Into<PathBuf>) {
     });
 }
 
-/// The former name of [`register_reports`].
-#[deprecated(since = "0.1.2", note = "renamed to `register_reports`")]
-pub fn show_reports(system: &System, place: impl Into<PathBuf>) {
-    register_reports(system, place);
-}
-
 fn last_game_day(place: &Path) -> Option<SystemTime> {
     let entries = fs::read_dir(place).into_iter().flatten().flatten();
     let files = entries.map(|entry| entry.path());

@@ -21,8 +21,6 @@ use std::time::Duration;
 
 pub use file::FileError;
 pub use kept::register_reports;
-#[allow(deprecated)]
-pub use kept::show_reports;
 pub use report::{Conclusion, FaultReport, MeasureReport, Moment, Report, Spread};
 pub use run::{Preview, RunError};
 

@@ -112,7 +112,7 @@ pub struct MeasureReport {
 
 /// The range of the measured values.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
-#[allow(clippy::exhaustive_structs, reason = "there is no more to it")]
+#[non_exhaustive]
 pub struct Spread {
     /// The minimum.
     pub min: f64,

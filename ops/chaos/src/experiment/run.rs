@@ -9,6 +9,7 @@ use std::{
 
 use treewarden_base::random::fresh_seed;
 use treewarden_operate::alerts::{Evaluator, Expr, Needs, series};
+use treewarden_operate::api_client::redacted;
 
 use super::{
     Experiment,
@@ -151,7 +152,7 @@ impl Experiment {
 
 fn away(place: &super::Endpoint, why: String) -> RunError {
     RunError::Away {
-        node: format!("{} ({})", place.name, crate::client::redacted(&place.addr)),
+        node: format!("{} ({})", place.name, redacted(&place.addr)),
         why,
     }
 }

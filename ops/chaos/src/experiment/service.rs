@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::Endpoint;
-use crate::client;
+use treewarden_operate::api_client as client;
 
 /// A paused node must not delay the renewal of the faults on other nodes.
 const ANSWER_TIME_MAX: Duration = Duration::from_secs(2);

@@ -193,18 +193,6 @@ impl Operate {
     }
 }
 
-/// Returns whether an action needs no confirmation.
-fn is_read_only(action: &Action) -> bool {
-    // Deprecated: a program of release 0.1.6 declares this with the last sentence of the effect.
-    let is_own_sentence = |before: &str| {
-        !before
-            .trim_end_matches(' ')
-            .ends_with(char::is_alphanumeric)
-    };
-    let before = action.effect.strip_suffix("Changes nothing.");
-    action.is_read_only || before.is_some_and(is_own_sentence)
-}
-
 fn returns_stored_data(path: &str, verb: &str) -> bool {
     path.starts_with("entities/") && matches!(verb, "call" | "events" | "inspect" | "keys")
 }

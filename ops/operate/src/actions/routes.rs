@@ -68,7 +68,7 @@ struct Poll {
     run: String,
 }
 
-/// This is in the query, because earlier releases reject unknown fields in the body.
+/// The query of `POST /api/actions`.
 #[derive(Debug, Deserialize)]
 struct Mode {
     #[serde(default, rename = "async")]
@@ -110,7 +110,7 @@ async fn offered(
         let input = input.map(|input| json!({ "label": input.label, "now": input.now }));
         json!({
             "path": &*action.path, "verb": action.verb, "effect": action.effect, "input": input,
-            "is_read_only": super::is_read_only(action),
+            "is_read_only": action.is_read_only,
         })
     };
     let actions = operate.actions(&place.path);

@@ -7,7 +7,7 @@ use super::{Rule, expr::short, rules};
 /// The URL of the runbook, which has a section named after each alert.
 const RUNBOOK: &str = "https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md";
 
-/// Returns the [rules](super::rules()) as a rule file for Prometheus 2.42 or later.
+/// Returns the alert rules as a rule file for Prometheus 2.42 or later.
 ///
 /// This is the content of `ops/operate/alerts/treewarden.rules.yml`.
 #[must_use]

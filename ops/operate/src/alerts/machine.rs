@@ -138,12 +138,6 @@ impl Evaluator {
         notices
     }
 
-    /// The former name of [`evaluate`](Self::evaluate).
-    #[deprecated(since = "0.1.2", note = "renamed to `evaluate`")]
-    pub fn judge(&mut self, now: SystemTime) -> Vec<Notice> {
-        self.evaluate(now)
-    }
-
     /// Returns the name and labels of each firing alert.
     pub fn firing(&self) -> impl Iterator<Item = (&'static str, &BTreeMap<String, String>)> {
         let firing = self

@@ -5,8 +5,7 @@
 //!
 //! Without Prometheus, [`Operate::watch_alerts`](crate::Operate::watch_alerts) evaluates the rules
 //! in the process, and a `Webhook` (feature `webhook`) delivers the alerts. This skips the rules
-//! that need days of history or detect a missing node. An [`Evaluator`] can also combine the
-//! metrics of several nodes.
+//! that need days of history or detect a missing node.
 //!
 //! Each alert has a section with its name in [Runbook](https://github.com/treewarden/treewarden/blob/main/docs/RUNBOOK.md).
 //!
@@ -23,10 +22,17 @@ mod watch;
 #[cfg(feature = "webhook")]
 mod webhook;
 
-pub use expr::{Expr, Fold, Operator, Series, series};
-pub use file::{prometheus_rules, runbook_url};
-pub use machine::{Evaluator, Notice};
-pub use parse::ExprError;
-pub use rules::{Needs, Rule, Severity, rules};
+pub use file::prometheus_rules;
+pub use machine::Notice;
 #[cfg(feature = "webhook")]
 pub use webhook::{Webhook, WebhookCounts, WebhookError};
+
+// Chaos experiments and tests evaluate rules with these items. They are an internal API.
+#[doc(hidden)]
+pub use self::{
+    expr::{Expr, Fold, Operator, Series, series},
+    file::runbook_url,
+    machine::Evaluator,
+    parse::ExprError,
+    rules::{Needs, Rule, Severity, rules},
+};

@@ -10,6 +10,7 @@ use super::{Expr, Fold, Operator, Series};
 /// A syntax error in an expression.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("at character {at}: {why}")]
+#[non_exhaustive]
 pub struct ExprError {
     /// The position of the error, in characters, starting at 1.
     pub at: usize,

@@ -114,13 +114,6 @@ impl Edge {
         self
     }
 
-    /// The former name of [`drain_timeout`](Self::drain_timeout).
-    #[deprecated(since = "0.1.2", note = "renamed to `drain_timeout`")]
-    #[must_use]
-    pub fn patience(self, patience: Duration) -> Self {
-        self.drain_timeout(patience)
-    }
-
     /// Calls `told` with the status and duration of each response. It replaces an earlier callback.
     #[must_use]
     pub fn on_answer(self, told: impl Fn(u16, Duration) + Send + Sync + 'static) -> Self {

@@ -11,7 +11,7 @@ use tracing_subscriber::filter::Targets;
 use crate::actions::AUDIT;
 
 /// The maximum number of active level changes.
-pub const CHANGES_MAX: usize = 64;
+pub(crate) const CHANGES_MAX: usize = 64;
 
 /// The events that a level change applies to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub enum ChangeError {
     /// The subtree's path does not start with `/`, or the module's name is invalid.
     #[error("{}", invalid_scope(.0))]
     NoScope(Scope),
-    /// [`CHANGES_MAX`] changes are already active.
+    /// The maximum of 64 changes is already active.
     #[error("{CHANGES_MAX} level changes are already active; end one first")]
     TooMany,
 }

@@ -41,5 +41,5 @@ mod writer;
 
 pub use install::InstalledLogs;
 pub use layer::{Logs, LogsBuilder, LogsError};
-pub use levels::{CHANGES_MAX, ChangeError, LevelChange, Scope};
+pub use levels::{ChangeError, LevelChange, Scope};
 pub use writer::LogCounts;

@@ -42,12 +42,6 @@ impl Logs {
             Some(vec![level.input(LABEL, "")])
         });
     }
-
-    /// The former name of [`register`](Self::register).
-    #[deprecated(since = "0.1.2", note = "renamed to `register`")]
-    pub fn show(&self, system: &System) {
-        self.register(system)
-    }
 }
 
 fn change(logs: &Logs, text: &str) -> Result<String, Failure> {

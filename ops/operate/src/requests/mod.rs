@@ -83,12 +83,6 @@ impl Requests {
         add(&self.0.micros, took.as_micros() as u64);
     }
 
-    /// The former name of [`record`](Self::record).
-    #[deprecated(since = "0.1.2", note = "renamed to `record`")]
-    pub fn note(&self, outcome: Outcome, took: Duration) {
-        self.record(outcome, took)
-    }
-
     /// Returns the name of the service.
     pub fn service(&self) -> &Arc<str> {
         &self.0.service

@@ -15,7 +15,7 @@ use crate::keys;
 
 /// The most findings in the verdict of a cluster.
 const FINDINGS_MAX: usize = 50;
-const UNSERVED: &str = "it runs an earlier release, or its app is not running";
+const UNSERVED: &str = "its app is not running";
 
 /// The section `service.whole` of `/api/state`.
 #[derive(Clone, Debug, Default, Serialize)]

@@ -67,13 +67,6 @@ impl Traces {
         self
     }
 
-    /// The former name of [`sample_ratio`](Self::sample_ratio).
-    #[deprecated(since = "0.1.2", note = "renamed to `sample_ratio`")]
-    #[must_use]
-    pub fn share(self, share: f64) -> Self {
-        self.sample_ratio(share)
-    }
-
     /// Calls `keep` with each finished span, on the thread where the span ended. It must not block.
     #[must_use]
     pub fn keep(mut self, keep: impl Fn(FinishedSpan) + Send + Sync + 'static) -> Self {

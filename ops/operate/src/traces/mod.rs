@@ -25,10 +25,9 @@ pub use context::{NoTraceParent, TraceContext};
 pub use layer::Traces;
 #[cfg(feature = "otlp")]
 pub use otlp::{Otlp, OtlpBuilder, OtlpCounts, OtlpError};
+use span::EVENTS_MAX;
+pub(crate) use span::TEXT_BYTES_MAX;
 pub(crate) use span::error_chain;
-pub use span::{
-    ATTRIBUTES_MAX, Attributes, EVENTS_MAX, FinishedSpan, SpanEvent, SpanKind, TEXT_BYTES_MAX,
-    Value,
-};
+pub use span::{Attributes, FinishedSpan, SpanEvent, SpanKind, Value};
 
 pub(crate) use layer::trace_of;

@@ -7,11 +7,11 @@ use tracing::field::{Field, Visit};
 use super::TraceContext;
 
 /// The maximum number of attributes of a span or event. Further ones are dropped and counted.
-pub const ATTRIBUTES_MAX: usize = 64;
+pub(crate) const ATTRIBUTES_MAX: usize = 64;
 /// The maximum number of events of a span. Later ones are dropped and counted.
-pub const EVENTS_MAX: usize = 64;
+pub(crate) const EVENTS_MAX: usize = 64;
 /// The length in bytes at which text values are truncated.
-pub const TEXT_BYTES_MAX: usize = 16 * 1024;
+pub(crate) const TEXT_BYTES_MAX: usize = 16 * 1024;
 
 /// A sampled span that has ended.
 #[derive(Clone, Debug)]
@@ -37,7 +37,7 @@ pub struct FinishedSpan {
     pub attributes: Attributes,
     /// The events that were logged in the span.
     pub events: Vec<SpanEvent>,
-    /// The number of events that exceeded [`EVENTS_MAX`].
+    /// The number of events that exceeded the limit of 64.
     pub events_dropped: u32,
     /// Whether the operation failed.
     pub is_error: bool,
@@ -93,7 +93,7 @@ pub enum Value {
     Int(i64),
     /// A floating-point number.
     Float(f64),
-    /// A string of at most [`TEXT_BYTES_MAX`] bytes.
+    /// A string of at most 16 KiB.
     Text(String),
 }
 
@@ -107,7 +107,7 @@ impl From<&str> for Value {
     }
 }
 
-/// A set of at most [`ATTRIBUTES_MAX`] attributes with unique names.
+/// A set of at most 64 attributes with unique names.
 #[derive(Clone, Debug, Default)]
 pub struct Attributes {
     pairs: Vec<(Cow<'static, str>, Value)>,

@@ -96,16 +96,13 @@ async fn every_node_shows_a_stuck_message_and_names_a_silent_node() {
     })
     .await;
 
-    // To its peers, the node then looks like one of an earlier release.
+    // To its peers, the node then looks like one without a running app.
     act(cluster.system(2), "/test/test/$reports", "stop", "")
         .await
         .unwrap();
     until_top(
         servers[0].2,
-        &[
-            "no answer from n2: it runs an earlier release",
-            "2 of 3 nodes",
-        ],
+        &["no answer from n2: its app is not running", "2 of 3 nodes"],
     )
     .await;
 }
