@@ -235,7 +235,7 @@ impl<K: Key, A: StateStored> Kind<WholeActor<K, Persistent<Whole<A>>>> {
 /// Returns the name of an entity's journal.
 pub(crate) fn journal_name(kind: &str, key: &str) -> Result<String, Failure> {
     let key_max = crate::key::text_max(kind);
-    // Senders check this too, but not those on nodes of an earlier release.
+    // A journal's name has this limit, whether or not the sender has checked the key.
     if key.len() > key_max {
         let error = format!("the key is longer than the limit of {key_max} bytes");
         return Err(Failure::permanent(error));

@@ -226,12 +226,6 @@ impl<K: Key, M: Send + 'static> Entities<K, M> {
         }
     }
 
-    /// The previous name of [`activate`](Self::activate).
-    #[deprecated(since = "0.1.2", note = "renamed to `activate`")]
-    pub async fn wake(&self, key: &K) {
-        self.activate(key).await;
-    }
-
     #[inline(never)]
     fn send_later(
         &self,

@@ -124,12 +124,6 @@ impl<E: Entity> Kind<E> {
         self
     }
 
-    /// The previous name of [`active_max`](Self::active_max).
-    #[deprecated(since = "0.1.2", note = "renamed to `active_max`")]
-    pub fn awake_max(self, most: usize) -> Self {
-        self.active_max(most)
-    }
-
     /// Sets how many bytes the active entities may use together. The default is no limit.
     ///
     /// Entities report their memory through [`Entity::memory`], and actors through

@@ -93,7 +93,9 @@ pub use config::ConfigError;
 pub use context::{EntityContext, EntityTimer};
 pub use entity::{EndReason, Entity};
 pub use handle::Entities;
-pub use key::{HASH_VERSION, Key, SHARDS, ShardId};
+#[doc(hidden)]
+pub use key::HASH_VERSION;
+pub use key::{Key, SHARDS, ShardId};
 #[cfg(feature = "persistence")]
 pub use key_type::{KeyTypeError, accept_key_type};
 pub use kind::{Kind, ShardChange};
@@ -101,16 +103,3 @@ pub use locate::{BusyKey, EntityState, Location};
 #[cfg(feature = "persistence")]
 pub use reminders::{Reminder, Reminders};
 pub use tell::Tell;
-
-/// The previous name of [`Location`].
-#[deprecated(since = "0.1.2", note = "renamed to `Location`")]
-pub type Located = Location;
-
-/// The internal API under the names of release 8f7e94e.
-#[doc(hidden)]
-pub mod plumbing {
-    pub use crate::internal::*;
-    pub use crate::internal::{
-        Control as Own, Envelope as Letter, HostMessage as Order, RemoteShards as Elsewhere,
-    };
-}

@@ -462,8 +462,8 @@ async fn journal_is_compacted_when_the_reminders_exceed_one_append() {
     );
 }
 
-/// Returns a disk with overdue reminders for the key 1, in the format of the release 8f7e94e.
-async fn disk_of_release_8f7e94e() -> SimulatedDisk {
+/// Returns a disk with overdue reminders for the key 1, in the format of release 0.1.1.
+async fn disk_of_release_0_1_1() -> SimulatedDisk {
     let number = |number: u64| number.to_le_bytes().to_vec();
     let text = |text: &str| [number(text.len() as u64), text.into()].concat();
     // The id, key, name, due time, format, version and message of an overdue reminder.
@@ -488,8 +488,8 @@ async fn disk_of_release_8f7e94e() -> SimulatedDisk {
 }
 
 #[tokio::test(start_paused = true)]
-async fn journal_of_release_8f7e94e_with_a_snapshot_is_recovered() {
-    let disk = disk_of_release_8f7e94e().await;
+async fn journal_of_release_0_1_1_with_a_snapshot_is_recovered() {
+    let disk = disk_of_release_0_1_1().await;
     let app = App::on(Model::Plain, &disk).await;
     sleep(SECOND).await;
     assert_eq!(app.pending().await, 0);
@@ -498,7 +498,7 @@ async fn journal_of_release_8f7e94e_with_a_snapshot_is_recovered() {
 
 #[tokio::test(start_paused = true)]
 async fn failed_read_of_a_snapshot_is_not_taken_for_damage() {
-    let disk = disk_of_release_8f7e94e().await;
+    let disk = disk_of_release_0_1_1().await;
     let store = open(&disk).await;
     disk.inject(Operation::Read, 0, Fault::Fails);
     let app = App::in_store(Model::Plain, store).await;
@@ -507,8 +507,8 @@ async fn failed_read_of_a_snapshot_is_not_taken_for_damage() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn purge_removes_finished_reminders_and_the_snapshot_of_release_8f7e94e() {
-    let disk = disk_of_release_8f7e94e().await;
+async fn purge_removes_finished_reminders_and_the_snapshot_of_release_0_1_1() {
+    let disk = disk_of_release_0_1_1().await;
     let app = App::on(Model::Plain, &disk).await;
     sleep(SECOND).await;
     for (key, name) in [(2, "cancelled"), (2, "cancelled too"), (3, "pending")] {

@@ -102,9 +102,5 @@ pub use store::{
     Replay, Stats, Store, StoreOptions, Transaction,
 };
 
-/// The earlier name of [`FollowerRetention`].
-#[deprecated(since = "0.1.2", note = "renamed to `FollowerRetention`")]
-pub type KeptFor = FollowerRetention;
-
 #[doc(hidden)]
 pub use self::log_limit::LogLimit;

@@ -78,7 +78,7 @@ impl Address {
 
     /// Returns whether the URL declares that the server's commits are durable without `fsync`.
     #[must_use]
-    pub fn allows_fsync_off(&self) -> bool {
+    pub(crate) fn allows_fsync_off(&self) -> bool {
         self.allows_fsync_off
     }
 

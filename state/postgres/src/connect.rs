@@ -61,7 +61,10 @@ impl Address {
     /// # Errors
     ///
     /// Returns an error if no server accepts the connection.
-    pub async fn connect_with(&self, listener: Option<Listener>) -> Result<Client, ConnectError> {
+    pub(crate) async fn connect_with(
+        &self,
+        listener: Option<Listener>,
+    ) -> Result<Client, ConnectError> {
         Ok(self.open(listener).await?.0)
     }
 

@@ -47,7 +47,7 @@ impl Address {
 
     /// Returns how long [`connect`](Self::connect) needs if every IP address is silent, plus the
     /// time for one more.
-    pub async fn search_time(&self) -> Duration {
+    pub(crate) async fn search_time(&self) -> Duration {
         let limit = self.connect_timeout();
         let mut attempts = 1;
         for server in &self.servers {
@@ -59,7 +59,7 @@ impl Address {
 
     /// Returns whether the machine of the current server neither accepts nor refuses a TCP
     /// connection in this time. The load of the server does not delay that response.
-    pub async fn drops_packets(&self, limit: Duration) -> bool {
+    pub(crate) async fn drops_packets(&self, limit: Duration) -> bool {
         let server = &self.servers[self.first_server.load(Relaxed)];
         let probing = async {
             let mut probes = JoinSet::new();

@@ -99,8 +99,8 @@ fn back_up(driver: &mut Driver, kind: &str) -> io::Result<()> {
     let started = act(driver, "start", kind)?;
     let number = started.rsplit(' ').next().unwrap_or_default();
     driver.until_solved(|driver| {
-        let progress = act(driver, "progress", number)?;
-        let is_done = progress.starts_with("done") && progress.split(' ').nth(2) == Some(kind);
+        let progress = act(driver, "progress.json", number)?;
+        let is_done = progress.contains(&format!("took the {kind} backup"));
         Ok((!is_done).then(|| format!("the {kind} backup reports {progress:?}")))
     })
 }

@@ -265,11 +265,7 @@ pub async fn write(store: &Store, backup: Option<&Path>) -> Result<(), Failure> 
 
     let outbox = Outbox::<Amount>::new(store, "bills");
     outbox.send(Amount(13)).await?;
-    #[allow(
-        deprecated,
-        reason = "this file is also compiled against released crates"
-    )]
-    let sender = start_sender(&outbox, |_| Err(NotDelivered::for_good("no such account"))).await?;
+    let sender = start_sender(&outbox, |_| Err(NotDelivered::permanent("no such account"))).await?;
     let dead_letters = async || outbox.dead_letters(9).await.expect("it reads").len();
     eventually(1, dead_letters).await;
     sender.shutdown().await;

@@ -173,20 +173,6 @@ impl<K: Key, R: Stored + Send + 'static> Reminders<K, R> {
         (reminders, child)
     }
 
-    /// The previous name of [`with_clock`](Self::with_clock).
-    #[deprecated(since = "0.1.2", note = "renamed to `with_clock`")]
-    pub fn new_by<M>(
-        wall_clock: fn() -> SystemTime,
-        name: &str,
-        store: &Store,
-        entities: &Entities<K, M>,
-    ) -> (Self, Child)
-    where
-        M: From<R> + Send + 'static,
-    {
-        Self::with_clock(wall_clock, name, store, entities)
-    }
-
     /// Runs the scheduler outside a tree, for the store of a range.
     ///
     /// The scheduler runs until the future is dropped. The future resolves if it stops earlier.

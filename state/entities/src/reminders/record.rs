@@ -3,8 +3,7 @@
 //! Numbers are eight bytes, little-endian. Texts and byte strings are prefixed with their length.
 //! A snapshot holds the last id, the `set` events of its reminders, and the remembered keys.
 //!
-//! Release 8f7e94e reads everything that is written here, so a range can move to an older node
-//! during a rolling upgrade. The failure count follows the last field that release knows.
+//! The failure count is optional, and follows the other fields of a `set` event.
 
 use treewarden_persistence::actor::CodecError;
 
@@ -248,7 +247,7 @@ fn take_text<'b>(from: &mut &'b [u8]) -> Result<&'b str, CodecError> {
 mod tests {
     use super::*;
 
-    /// A `set` event as release 8f7e94e wrote it.
+    /// A `set` event as release 0.1.1 wrote it.
     const RELEASED: &[u8] = b"\x07\0\0\0\0\0\0\0\x05\0\0\0\0\0\0\0k\xc3\xa4se\x01\0\0\0\0\0\0\0n\
         \x09\0\0\0\0\0\0\0\x04\0\0\0\0\0\0\0over\x03\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0\x01\x02";
 

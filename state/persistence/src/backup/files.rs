@@ -93,16 +93,6 @@ impl StoreFiles {
         Ok(StoreView { view, histories })
     }
 
-    /// The earlier name of [`view`](Self::view).
-    ///
-    /// # Errors
-    ///
-    /// See [`view`](Self::view).
-    #[deprecated(since = "0.1.2", note = "renamed to `view`")]
-    pub fn look(&mut self) -> Result<StoreView, BackupError> {
-        self.view()
-    }
-
     /// Returns the highest [fencing token](crate::StoreOptions::token) that the store was opened
     /// with. It only lists the files.
     ///

@@ -49,18 +49,11 @@ pub use self::manifest::Cut;
 pub use self::moment::{Moment, MomentError, Utc};
 #[cfg(feature = "actors")]
 pub use self::shown::register;
-#[cfg(feature = "actors")]
-#[expect(deprecated, reason = "the earlier name stays available")]
-pub use self::shown::show;
 use crate::common::identity::{History, StoreId};
 pub use crate::common::results::Checked;
 use crate::pool::block_on;
 use crate::storage::{FileName, Files, Mode, Storage, StorageError};
 use crate::{Hold, Store};
-
-/// The earlier name of [`StoreView`].
-#[deprecated(since = "0.1.2", note = "renamed to `StoreView`")]
-pub type Look = StoreView;
 
 /// This length is small, so that the files of a backup grow as they are written instead of being
 /// preallocated.
@@ -234,12 +227,6 @@ impl Backup {
             broken: written.skipped,
         };
         Ok((restored, written.first))
-    }
-
-    /// Gives read-only access to the backup's journals, as if it were a store.
-    #[must_use]
-    pub fn into_files(self) -> StoreFiles {
-        StoreFiles::on(self.storage)
     }
 
     pub(crate) fn take(

@@ -36,12 +36,6 @@ pub fn register(system: &System, store: impl Into<Arc<str>>, place: impl Into<Pa
     });
 }
 
-/// The earlier name of [`register`].
-#[deprecated(since = "0.1.2", note = "renamed to `register`")]
-pub fn show(system: &System, store: impl Into<Arc<str>>, place: impl Into<PathBuf>) {
-    register(system, store, place);
-}
-
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Found {
     newest: Option<SystemTime>,

@@ -4,8 +4,7 @@
 //! entry to the list of histories, and a reader remembers the ID of the last entry. After a
 //! rollback, the list lacks that ID, or has a later entry that starts before the reader's position.
 //!
-//! The ID of an opening has the low 32 bits of its history's ID. Earlier releases take it for a
-//! history of its own, which continues the previous one.
+//! The ID of an opening has the low 32 bits of its history's ID.
 
 use super::error::OpenError;
 use super::identity::{History, random};

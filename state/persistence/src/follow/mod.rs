@@ -83,10 +83,6 @@ pub use self::selection::Follow;
 #[cfg(feature = "actors")]
 pub use self::typed::{Change, Followed};
 
-/// The earlier name of [`ParseCursorError`].
-#[deprecated(since = "0.1.2", note = "renamed to `ParseCursorError`")]
-pub type NoCursor = ParseCursorError;
-
 /// The name of the event that stands for the deletion of a journal. Its version is 0. See
 /// [`Follow::with_deletions`].
 pub const DELETED: &str = "$deleted";

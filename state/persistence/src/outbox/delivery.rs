@@ -48,18 +48,6 @@ impl NotDelivered {
         Self::new(Class::MaybeHandled, &reason)
     }
 
-    /// The earlier name of [`permanent`](Self::permanent).
-    #[deprecated(since = "0.1.2", note = "renamed to `permanent`")]
-    pub fn for_good(reason: impl fmt::Display) -> Self {
-        Self::permanent(reason)
-    }
-
-    /// The earlier name of [`transient`](Self::transient).
-    #[deprecated(since = "0.1.2", note = "renamed to `transient`")]
-    pub fn for_now(reason: impl fmt::Display) -> Self {
-        Self::transient(reason)
-    }
-
     /// Adds a delay that the receiver has requested, of at most one day, to the usual backoff.
     #[must_use]
     pub fn retry_after(mut self, wait: Duration) -> Self {

@@ -185,13 +185,6 @@ impl Postgres {
         self.unlinked()
     }
 
-    /// Sets the [`retry_timeout`](Self::retry_timeout).
-    #[deprecated(since = "0.1.2", note = "renamed to `retry_timeout`")]
-    #[must_use]
-    pub fn patience(self, time: Duration) -> Self {
-        self.retry_timeout(time)
-    }
-
     /// Makes changed options take effect, even if the storage was already used.
     fn unlinked(mut self) -> Self {
         self.link = OnceLock::new();

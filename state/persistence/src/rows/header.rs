@@ -1,7 +1,7 @@
 //! [`Header`]: all that a new owner needs to continue a store. Each commit replaces it.
 //!
 //! It is encoded as a checksum and a sequence of varints, the first of which is the format. The
-//! totals come last, so release 0.1.3 ignores them, and drops them with its first commit.
+//! totals come last, and are optional.
 
 use super::gathered::Gathered;
 use super::totals::Totals;
@@ -12,7 +12,7 @@ use crate::common::varint;
 use crate::storage::{StorageError, StorageErrorKind};
 
 const FORMAT: u64 = 1;
-/// The gathered events precede the totals. Release 0.1.4 refuses this format.
+/// The gathered events precede the totals.
 const WITH_GATHERED: u64 = 2;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -119,8 +119,8 @@ impl Header {
                 .for_each(|number| varint::put(&mut bytes, *number))
         };
 
-        // *Gathered* events are small ones that wait in the header until they fill a row. The newer
-        // format is used only when it is needed, because release 0.1.4 refuses it.
+        // *Gathered* events are small ones that wait in the header until they fill a row. The
+        // format shows whether the header has any.
         let has_gathered = !self.gathered.payloads.is_empty();
         put(&[
             if has_gathered { WITH_GATHERED } else { FORMAT },

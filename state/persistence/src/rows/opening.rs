@@ -134,7 +134,7 @@ impl RowWriter {
             committed => committed?,
         }
         if is_new {
-            // A release that ignores the marker then reports a lost log instead of starting one.
+            // A reader that misses the marker then reports a lost log instead of starting one.
             storage
                 .io()
                 .record_end(&DurableEnd::new(file_of(1), 1))

@@ -48,7 +48,3 @@ mod source;
 pub use self::copy::{Lag, StoreReplica};
 pub use self::error::StandbyError;
 pub use self::source::Source;
-
-/// The earlier name of [`StoreReplica`].
-#[deprecated(since = "0.1.2", note = "renamed to `StoreReplica`")]
-pub type Copy = StoreReplica;

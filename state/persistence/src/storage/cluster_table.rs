@@ -30,8 +30,8 @@ pub fn lease_value(holder: &str, ttl: Duration, is_evictable: bool) -> Vec<u8> {
     format!("{holder}{EVICTABLE}{}", part.as_millis()).into()
 }
 
-/// Returns how much of a lease an eviction may cut off, or `None` if its holder runs a release that
-/// does not wait for [`EVICTION`].
+/// Returns how much of a lease an eviction may cut off, or `None` if the value is not a
+/// [`lease_value`].
 #[must_use]
 pub fn evictable_part(value: &[u8]) -> Option<Duration> {
     let (_, millis) = str::from_utf8(value).ok()?.rsplit_once(EVICTABLE)?;
@@ -60,8 +60,7 @@ pub enum Verb {
     /// Ends the named row of a replica, with the session and the coordinator's lease whose values
     /// start with the request's value, and extends [`EVICTION`]. The request has no revision.
     ///
-    /// The session must be of the current timeline, and have only its [`evictable_part`] left. No
-    /// replica of an earlier release may have a session, and none gets one during `EVICTION`.
+    /// The session must be of the current timeline, and have only its [`evictable_part`] left.
     Evict,
 }
 

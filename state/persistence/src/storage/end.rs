@@ -44,7 +44,7 @@ impl DurableEnd {
     /// Adds the identity of the log and the epoch of the file. With them, a log can recognize a
     /// mark that is obsolete because a release without marks has written the files since.
     #[must_use]
-    pub fn written_by(mut self, log_id: u128, epoch: Epoch) -> Self {
+    pub(crate) fn written_by(mut self, log_id: u128, epoch: Epoch) -> Self {
         self.log_id = log_id;
         self.epoch = epoch;
         self

@@ -66,16 +66,13 @@ impl Store {
         }));
     }
 
-    /// The earlier name of [`register_metrics`](Self::register_metrics).
-    #[deprecated(since = "0.1.2", note = "renamed to `register_metrics`")]
-    pub fn show(&self, system: &System, name: impl Into<Arc<str>>) {
-        self.register_metrics(system, name);
-    }
-
     /// Returns the metrics that the alerts use.
-    #[doc(hidden)]
     #[must_use]
-    pub fn health_figures(store: &str, is_writable: bool, damaged_files: u64) -> [MetricFamily; 2] {
+    pub(crate) fn health_figures(
+        store: &str,
+        is_writable: bool,
+        damaged_files: u64,
+    ) -> [MetricFamily; 2] {
         let gauge = |name, help, value| {
             MetricFamily::gauge(name, help).sample([("store", store.to_owned().into())], value)
         };

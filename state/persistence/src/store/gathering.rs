@@ -25,7 +25,7 @@ pub struct Gathering {
 
 impl Gathering {
     /// Returns how long to wait after a commit that took `took`, or `None` to skip the wait.
-    pub fn wait_limit(&mut self, took: Duration) -> Option<Duration> {
+    pub(crate) fn wait_limit(&mut self, took: Duration) -> Option<Duration> {
         if self.skips_left > 0 {
             self.skips_left -= 1;
             return None;

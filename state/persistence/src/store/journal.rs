@@ -312,9 +312,6 @@ impl Journal {
     ///
     /// The journal's memory is freed at once. Its bytes leave the disk with compaction, or with
     /// [`Store::purge`].
-    ///
-    /// The first deletion upgrades the store to file format 2, which earlier releases refuse to
-    /// open.
     pub fn delete(&self, expected: Expected) -> Appending {
         self.submit(self.deletion(expected))
     }

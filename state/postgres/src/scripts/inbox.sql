@@ -39,7 +39,7 @@ IF to_regclass('$schema.inbox') IS NULL THEN
         command text NOT NULL,
         arguments text NOT NULL,
         sent_by name NOT NULL DEFAULT session_user,
-        -- Only release 0.1.5 uses these columns, and the index `inbox_waiting`.
+        -- These columns are unused. The stored format has them for the index `inbox_waiting`.
         error text,
         retry_at timestamptz
     ) WITH (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 10000);

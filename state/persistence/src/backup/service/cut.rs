@@ -10,10 +10,6 @@ use super::format::{self, Mark, PartId};
 use super::frozen::Frozen;
 use crate::{Store, store};
 
-/// The error for a request of a later release. Earlier releases send it without a code, so the
-/// text is part of the protocol and cannot change.
-pub(super) const UNKNOWN_REQUEST: &str = "the request is malformed";
-
 /// Returns the range of a journal, or `None` to leave the journal out. A journal in the store of
 /// one range stays in that range.
 pub type Placement = fn(&str) -> Option<u16>;
@@ -75,7 +71,7 @@ impl Cut for LocalCut {
     ) -> BoxFuture<'a, Result<Bytes, String>> {
         Box::pin(async move {
             let frozen = self.0.get(part).ok_or("the node does not have the range")?;
-            let request = format::decode(&request).ok_or(UNKNOWN_REQUEST)?;
+            let request = format::decode(&request).ok_or("the request is malformed")?;
             frozen.clone().serve(part.range, request).await
         })
     }

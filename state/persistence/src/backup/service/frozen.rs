@@ -42,7 +42,7 @@ pub(super) enum Request {
     List(usize),
     /// Returns a [`Piece`].
     Read(Vec<Want>),
-    /// Returns whether the store has everything that it had at this mark. Release 0.1.3 refuses it.
+    /// Returns whether the store has everything that it had at this mark.
     Continues(Mark),
 }
 

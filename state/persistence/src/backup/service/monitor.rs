@@ -1,9 +1,6 @@
 //! The metrics, the health check, the audit entry and the actions of [`Backups`](super::Backups).
 //!
-//! `treewarden backup` uses the actions `start.json` and `progress.json`. Its earlier releases
-//! depend on texts: the reply to `start` ends with the number of the run, and the reply to
-//! `progress` is `running PARTS_DONE PARTS BYTES` or `done ID KIND JOURNALS BYTES DIRECTORY`. A
-//! failed run is an error.
+//! `treewarden backup` uses the actions `start.json` and `progress.json`. A failed run is an error.
 
 use std::collections::VecDeque;
 use std::future::ready;
@@ -11,7 +8,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, UNIX_EPOCH};
 
-use serde_json::json;
+use serde_json::{Value, json};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
@@ -119,19 +116,16 @@ fn actions(inner: Arc<Inner>) -> Vec<Action> {
             async move { start(inner, order.value.trim()).map(format) }
         })
     };
-    let polling = |verb, format: fn(&Status) -> String| {
-        let inner = inner.clone();
-        Action::new(&*path, verb, "Shows a run.", move |order| {
-            ready(status(&inner, &order.value).map(|status| format(&status)))
-        })
-    };
+    let polled = inner.clone();
+    let progress = Action::new(&*path, "progress.json", "Shows a run.", move |order| {
+        ready(progress(&polled, &order.value).map(|progress| progress.to_string()))
+    });
 
     vec![
         starting("start", |run| format!("started the run {run}"))
             .input("incremental or full", "incremental"),
         starting("start.json", |run| json!({ "run": run }).to_string()).for_programs(),
-        polling("progress", Status::to_text).for_programs(),
-        polling("progress.json", Status::to_json).for_programs(),
+        progress.for_programs(),
     ]
 }
 
@@ -164,7 +158,7 @@ fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     runs.push_back(run.clone());
     drop(runs);
 
-    // The backup outlives this request. The client polls `progress` with the run's number.
+    // The backup outlives this request. The client polls `progress.json` with the run's number.
     let number = run.number.clone();
     let is_full = kind == "full";
     task::spawn(async move {
@@ -175,66 +169,8 @@ fn start(inner: Arc<Inner>, kind: &str) -> Result<String, Failure> {
     Ok(number)
 }
 
-/// The state of a run that has not failed.
-enum Status {
-    Running {
-        parts_done: u64,
-        parts: u64,
-        bytes: u64,
-    },
-    Done {
-        backup: ServiceBackupInfo,
-        dir: String,
-    },
-}
-
-impl Status {
-    fn to_text(&self) -> String {
-        match self {
-            Self::Running {
-                parts_done,
-                parts,
-                bytes,
-            } => format!("running {parts_done} {parts} {bytes}"),
-            Self::Done { backup, dir } => {
-                let (id, kind) = (&backup.id, kind(backup));
-                format!(
-                    "done {id} {kind} {} {} {dir}",
-                    backup.journals, backup.bytes
-                )
-            }
-        }
-    }
-
-    fn to_json(&self) -> String {
-        let json = match self {
-            Self::Running {
-                parts_done,
-                parts,
-                bytes,
-            } => json!({
-                "is_done": false, "text": format!("copied {parts_done} of {parts} ranges"),
-                "parts": parts, "bytes": bytes,
-            }),
-            Self::Done { backup, dir } => json!({
-                "is_done": true, "text": format!("took the {} backup {}", kind(backup), backup.id),
-                "id": backup.id, "journals": backup.journals, "bytes": backup.bytes, "dir": dir,
-            }),
-        };
-        json.to_string()
-    }
-}
-
-fn kind(backup: &ServiceBackupInfo) -> &'static str {
-    if backup.is_full {
-        "full"
-    } else {
-        "incremental"
-    }
-}
-
 /// Returns the state of the run with this number.
-fn status(inner: &Inner, number: &str) -> Result<Status, Failure> {
+fn progress(inner: &Inner, number: &str) -> Result<Value, Failure> {
     let runs = inner.runs.locked();
     let Some(run) = runs.iter().find(|run| run.number == number) else {
         return Err(Failure::msg(
@@ -243,15 +179,26 @@ fn status(inner: &Inner, number: &str) -> Result<Status, Failure> {
     };
 
     match run.outcome.get() {
-        None => Ok(Status::Running {
-            parts_done: run.progress.parts_done.load(Relaxed),
-            parts: run.progress.parts.load(Relaxed),
-            bytes: run.progress.bytes.load(Relaxed),
-        }),
-        Some(Ok(backup)) => Ok(Status::Done {
-            backup: backup.clone(),
-            dir: inner.config()?.archive.dir.display().to_string(),
-        }),
+        None => {
+            let parts_done = run.progress.parts_done.load(Relaxed);
+            let parts = run.progress.parts.load(Relaxed);
+            Ok(json!({
+                "is_done": false, "text": format!("copied {parts_done} of {parts} ranges"),
+                "parts": parts, "bytes": run.progress.bytes.load(Relaxed),
+            }))
+        }
+        Some(Ok(backup)) => {
+            let kind = if backup.is_full {
+                "full"
+            } else {
+                "incremental"
+            };
+            let dir = inner.config()?.archive.dir.display().to_string();
+            Ok(json!({
+                "is_done": true, "text": format!("took the {kind} backup {}", backup.id),
+                "id": backup.id, "journals": backup.journals, "bytes": backup.bytes, "dir": dir,
+            }))
+        }
         Some(Err(error)) => Err(Failure::msg(error.clone())),
     }
 }

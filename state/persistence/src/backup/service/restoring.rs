@@ -287,7 +287,7 @@ impl ServiceBackup {
 
     async fn mark(&self, store: &Store, revision: u64) -> Result<()> {
         let text = self.source().encode()?;
-        // An earlier release must not serve newer journals, even if the process ends after this write.
+        // The level must protect the restored journals, even if the process ends after this write.
         let version = if revision > 0 {
             self.newest().1.level
         } else {

@@ -19,7 +19,7 @@ use tokio::sync::Mutex;
 
 use super::archive::{Archive, now_ms};
 use super::chain::{ServiceBackup, ServiceBackupInfo};
-use super::cut::{Cut, Source, UNKNOWN_REQUEST};
+use super::cut::{Cut, Source};
 use super::error::{Result, ServiceBackupError};
 use super::format::{self, Block, Body, Change, Extent, Manifest, Mark, Part, PartId, Summary};
 use super::frozen::{Listed, PAGE, Piece, Request, Want};
@@ -265,9 +265,6 @@ async fn doubt(cut: &dyn Cut, part: &PartId, earlier: Mark) -> Result<Option<&'s
         Ok(_) => Ok(Some(
             "the store cannot prove that it continues the last backup: it was rolled back, has \
              lost commits or was opened over 30 times, or an earlier release took that backup",
-        )),
-        Err(error) if error.contains(UNKNOWN_REQUEST) => Ok(Some(
-            "the owner of the range runs an earlier release, which cannot detect a rollback",
         )),
         Err(error) => Err(ServiceBackupError::Unavailable(format!("{part}: {error}"))),
     }

@@ -662,7 +662,7 @@ async fn restore_of_newer_journals_ends_with_an_upgraded_store() {
     }
 }
 
-/// A cut as release 0.1.3 makes it.
+/// A cut with the marks that release 0.1.3 has stored in its backups.
 struct Released(Box<dyn Cut>, u64);
 
 impl Cut for Released {
@@ -686,12 +686,7 @@ impl Cut for Released {
         part: &'a PartId,
         request: Bytes,
     ) -> BoxFuture<'a, Result<Bytes, String>> {
-        let is_known = !matches!(
-            format::decode(&request),
-            Some(frozen::Request::Continues(_))
-        );
-        self.0
-            .call(part, if is_known { request } else { Bytes::new() })
+        self.0.call(part, request)
     }
 }
 

@@ -1,7 +1,7 @@
-//! Keeps earlier releases from using the stores and backups of an app whose formats were upgraded.
+//! Records the format level of an app in its stores and backups.
 //!
-//! Release 0.1.2 would ignore the new journals. The marker of a restore is the only record that it
-//! checks in every store, so the version of that marker is the store's format level. The marker
+//! A program that does not read a level would ignore its journals. The marker of a restore is
+//! checked in every store, so the version of that marker is the store's format level. The marker
 //! still names the backup if there was a restore, and is empty otherwise.
 
 use super::error::{Result, ServiceBackupError};

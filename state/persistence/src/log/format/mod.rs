@@ -11,11 +11,12 @@
 //! and the offset. The location is not stored with them. This detects a copy of a frame inside an
 //! event, and a disk that returns the wrong sector.
 //!
-//! All later versions can read version 1. A change that older versions would misread raises the
-//! minimum reader version.
+//! The header has the minimum version of a reader, which increases with each change that a reader
+//! could otherwise misread.
 //!
 //! Version 2 adds the deletion of journals. A store writes version 1 until its first deletion. It
-//! then starts a segment of version 2, and all later segments have that version too.
+//! then starts a segment of version 2, and all later segments have that version too. Version 1
+//! thus proves that no journal was deleted, which a restore drill relies on.
 
 pub(crate) mod entry;
 pub(crate) mod frame;
@@ -24,7 +25,7 @@ pub(crate) mod table;
 
 use crate::common::identity::StoreId;
 
-/// The format of a new store.
+/// The format of a store in which no journal has been deleted.
 pub(crate) const FIRST_VERSION: u32 = 1;
 /// The format of a store in which a journal has been deleted.
 pub(crate) const ERASING_VERSION: u32 = 2;

@@ -2,7 +2,7 @@
 //!
 //! The *plain* statement, `commit.sql`, makes nearly all commits. It reads the epoch of a store
 //! without locking it, and replaces the head only if that has the writer's number of commits. A
-//! successor of any release commits in the same way before its store opens. So a statement that has
+//! successor commits in the same way before its store opens. So a statement that has
 //! begun before the successor's claim either precedes that commit, or has no effect. If a full disk
 //! rejects that commit, the successor waits for the running statements instead.
 //!

@@ -83,8 +83,8 @@ pub(super) async fn size(
     })
 }
 
-/// Replaces the function `rows_read` of the releases up to 0.1.5, which read more than they need.
-/// They work with the new function too.
+/// Replaces the function `rows_read` that the releases up to 0.1.5 have created, which reads more
+/// than it needs.
 async fn update_functions(client: &Client, schema: &Schema) -> Result<(), Failure> {
     let outdated = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
                     WHERE n.nspname = $1 AND p.proname = 'rows_read' AND strpos(p.prosrc, '<<newest_head>>') = 0 \
