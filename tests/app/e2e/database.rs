@@ -159,7 +159,9 @@ async fn back_up(system: &System) {
     let started = act("start", "incremental").await;
     let run = started.rsplit(' ').next().unwrap();
     until_async("the backup", async || {
-        act("progress", run).await.starts_with("done")
+        act("progress.json", run)
+            .await
+            .contains(r#""is_done":true"#)
     })
     .await;
 }

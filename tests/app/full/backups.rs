@@ -37,13 +37,13 @@ fn backups_during_moves_and_a_crash_have_the_exact_total() {
         let progress = async || {
             act(
                 bank.system(1),
-                "progress",
+                "progress.json",
                 started.rsplit(' ').next().unwrap(),
             )
             .await
         };
         until_async("the copy has started", async || {
-            progress().await.unwrap() != "running 0 0 0"
+            !progress().await.unwrap().contains("copied 0 of 0 ranges")
         })
         .await;
         bank.kill(1);

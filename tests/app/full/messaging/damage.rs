@@ -172,8 +172,10 @@ fn backup_omits_damaged_digests_and_ages_and_its_restore_has_all_keys() {
         let started = bank::act(app.system(0), "start", "full").await.unwrap();
         sleep(MINUTE / 6).await;
         let run = started.rsplit(' ').next().unwrap();
-        let progress = bank::act(app.system(0), "progress", run).await.unwrap();
-        assert!(progress.starts_with("done"), "{progress}");
+        let progress = bank::act(app.system(0), "progress.json", run)
+            .await
+            .unwrap();
+        assert!(progress.contains(r#""is_done":true"#), "{progress}");
         drop(app);
 
         let builder = TestClusterBuilder::new(1).configure(bank::from(dir.path()));

@@ -39,7 +39,7 @@ fn main() -> ExitCode {
 }
 
 fn write_certificates(dir: &str) -> Result<(), Failure> {
-    treewarden_cli::certs::write(&treewarden_cli::certs::Plan {
+    treewarden_certs::write(&treewarden_certs::Plan {
         dir: dir.into(),
         cluster: Some("upgrade".into()),
         nodes: NODES.map(str::to_owned).into(),
