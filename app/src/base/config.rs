@@ -13,7 +13,7 @@ use treewarden_persistence::backup::service::{Archive, BackupConfig};
 use treewarden_supervisor::config::{self, Config, Sources};
 
 use super::memory::default_index_cache;
-use super::{AppError, Formats, formats};
+use super::{AppError, Formats, NEWEST};
 
 const PREFIX: &str = "TREEWARDEN";
 /// The variable that names a configuration file.
@@ -43,7 +43,6 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `handler_timeout` | | how long a handler may run before it is cancelled |
 /// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
 /// | `index_cache_kib` | an eighth of the memory limit, up to 128 MiB | the memory for the index of the stored keys |
-/// | `format_level` | 3 | the [format level](Self::format_level) of a new or restored service |
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
 /// | `idempotency_keys_max` | no limit | the most idempotency keys in one process |
 /// | `backlog_max` | 1,000,000 | the most undelivered messages in one process |
@@ -70,7 +69,7 @@ const NAME_BYTES_MAX: usize = 48;
 pub struct AppConfig {
     pub(crate) name: String,
     pub(crate) settings: Settings,
-    /// It follows the settings once the app is being opened.
+    /// The format level, which the app learns from its data.
     pub(crate) formats: Formats,
     #[cfg(feature = "cluster")]
     pub(crate) node: Option<NodeConfig>,
@@ -102,7 +101,6 @@ pub(crate) struct Settings {
     pub(crate) entity_memory_mib: Option<u64>,
     #[serde(deserialize_with = "super::config_values::kibibytes")]
     pub(crate) index_cache_kib: Option<u64>,
-    pub(crate) format_level: u32,
     #[serde(with = "config::time")]
     pub(crate) idempotency_retention: Duration,
     pub(crate) idempotency_keys_max: usize,
@@ -162,7 +160,6 @@ impl Default for Settings {
             handler_timeout: None,
             entity_memory_mib: None,
             index_cache_kib: None,
-            format_level: formats::NEWEST,
             idempotency_retention: Duration::from_secs(24 * 3600),
             // This value means that there is no limit, and `show` prints it as unset.
             idempotency_keys_max: isize::MAX as usize,
@@ -205,7 +202,7 @@ impl AppConfig {
         Self {
             name: name.into(),
             settings: Settings::default(),
-            formats: Formats::new(formats::NEWEST),
+            formats: Formats::new(NEWEST),
             #[cfg(feature = "cluster")]
             node: None,
             read: None,
@@ -388,15 +385,6 @@ impl AppConfig {
     /// more reads, and more and smaller files.
     pub fn index_cache_kib(mut self, kibibytes: u64) -> Self {
         self.settings.index_cache_kib = Some(kibibytes);
-        self
-    }
-
-    /// Sets the format level with which a new or restored service starts. The default is 3. With 2
-    /// on all nodes, release 0.1.4 can run the service too, and with 1, release 0.1.2 can.
-    ///
-    /// An existing service keeps its level until it is [upgraded](crate::Admin::upgrade_formats).
-    pub fn format_level(mut self, level: u32) -> Self {
-        self.settings.format_level = level;
         self
     }
 
@@ -681,9 +669,6 @@ impl AppConfig {
             }
             _ if settings.idempotency_keys_max == 0 => {
                 "idempotency_keys_max is 0; it must be positive"
-            }
-            _ if !(formats::OLDEST..=formats::NEWEST).contains(&settings.format_level) => {
-                "format_level must be 1, 2 or 3"
             }
             _ if settings.backlog_max == 0 => "backlog_max is 0; it must be positive",
             _ if settings.subscriptions_max == 0 => "subscriptions_max is 0; it must be positive",

@@ -204,7 +204,8 @@ impl DataDir {
     }
 }
 
-/// Raises the level in the record of a directory, so that earlier releases refuse to start in it.
+/// Raises the level in the record of a directory. A program that does not know that level then
+/// refuses to start in it.
 pub(crate) async fn record_level(dir: PathBuf, format: u32) -> io::Result<()> {
     let raise = move || {
         let record: Record = serde_json::from_str(&text::read(&dir.join(FILE))?)?;

@@ -1,11 +1,12 @@
 //! The *format level* of a service, which selects the stored formats that it writes.
 //!
-//! Level 1 is what release 0.1.2 reads, and level 2 what release 0.1.4 reads. A new service starts at
-//! level 3, and an existing one gets there only by an operator's action. The level never goes back,
-//! and every level is always read.
+//! A new or restored service starts at level 3. Stored data can also have level 1 or 2, and such a
+//! service keeps writing those formats until an operator upgrades it, because the migration needs
+//! space. The level never goes back, and every level is always read.
 //!
 //! A single process records the level in its store, and a cluster in its Raft store. It is then
-//! copied to each store and data directory. A release refuses all three records of a later level.
+//! copied to each store and data directory. A program that does not know a level refuses all three
+//! records, so it cannot damage the data.
 //!
 //! Each migration waits for the level, and finds its remaining work in the data. It therefore
 //! continues after a crash or on another node, without a record of its progress.
@@ -33,7 +34,7 @@ type Remaining = Arc<dyn Fn(&Store) -> u64 + Send + Sync>;
 pub(crate) struct Formats(Arc<Inner>);
 
 struct Inner {
-    /// The level of a new service.
+    /// The level of a new service. It is [`NEWEST`], except in the tests of the lower levels.
     initial: u32,
     /// It has a value before any store is served.
     level: watch::Sender<Option<u32>>,
@@ -49,7 +50,7 @@ impl Formats {
         }))
     }
 
-    /// Returns the level that the settings give a new service.
+    /// Returns the level of a new service.
     pub(crate) fn initial(&self) -> u32 {
         self.0.initial
     }
@@ -114,11 +115,10 @@ impl Formats {
         if has_changed && before.is_some() {
             tracing::info!(target: "treewarden::app", level = found, "the formats are upgraded");
         } else if has_changed && found < NEWEST {
-            let release = if found == OLDEST { "0.1.2" } else { "0.1.4" };
             tracing::info!(
                 target: "treewarden::app",
-                "the service writes the formats of release {release}; once you no longer need to \
-                 roll back, run `treewarden formats upgrade`"
+                "the service has format level {found}; run `treewarden formats upgrade` to migrate \
+                 it to level {NEWEST}"
             );
         }
     }
@@ -133,7 +133,7 @@ impl Formats {
     }
 
     /// Records the level in a store, unless it is there. This precedes the first use of a journal
-    /// that release 0.1.2 would ignore.
+    /// that level 1 does not have.
     pub(crate) async fn record(&self, store: &Store) -> Result<(), Failure> {
         self.raise(store, OLDEST).await
     }

@@ -9,7 +9,7 @@ use treewarden_runtime::System;
 use treewarden_supervisor::Child;
 
 use super::{Deployment, alone, conversion};
-use crate::base::{AppConfig, AppError, Formats};
+use crate::base::{AppConfig, AppError};
 use crate::node::{RangeServices, Shared, States, free_space_to_start};
 
 /// The children start in this order after the entities, and stop in reverse.
@@ -39,7 +39,6 @@ pub(crate) struct Wiring {
 impl Wiring {
     pub(crate) async fn open(system: &System, mut config: AppConfig) -> Result<Self, AppError> {
         config.check()?;
-        config.formats = Formats::new(config.settings.format_level);
         free_space_to_start(&config);
         let deployment = Deployment::open(system, &mut config).await?;
         Ok(Self {

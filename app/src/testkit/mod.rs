@@ -7,6 +7,7 @@ mod database;
 mod faults;
 mod harsh;
 mod node;
+mod old_formats;
 mod simulation;
 
 pub use self::client::TestClient;

@@ -550,7 +550,7 @@ async fn upgrade_converts_the_log_under_load_and_read_models_continue() {
     let url = server.url();
     let target = server.url();
     let bank = TestClusterBuilder::new(1)
-        .configure(move |config| config.database_url(&url).format_level(1))
+        .configure(move |config| config.database_url(&url).format_level_for_tests(1))
         .start(move |app| {
             let handles = build(app)?;
             let target = PostgresTarget::new(&target)?;

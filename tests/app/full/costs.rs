@@ -116,7 +116,7 @@ async fn single() -> Cluster {
 
 async fn replicas(count: usize, level: u32) -> Cluster {
     let builder = TestClusterBuilder::new(count).cluster_on_postgres(URL);
-    let builder = builder.configure(move |config| config.format_level(level));
+    let builder = builder.configure(move |config| config.format_level_for_tests(level));
     builder.start(build).await.unwrap()
 }
 
@@ -308,8 +308,8 @@ fn pending_work_survives_an_upgrade_and_a_restore_at_each_level() {
             let backups = temp_dir();
             let dir = backups.path().to_owned();
             let builder = TestClusterBuilder::new(2).cluster_on_postgres(URL);
-            let builder =
-                builder.configure(move |config| config.backup_dir(&dir).format_level(level));
+            let builder = builder
+                .configure(move |config| config.backup_dir(&dir).format_level_for_tests(level));
             let mut cluster = builder.start(build).await.unwrap();
             let begin = async |service: &Service, keys: std::ops::Range<u64>| {
                 for key in keys {
@@ -337,12 +337,23 @@ fn pending_work_survives_an_upgrade_and_a_restore_at_each_level() {
             assert_eq!(pending(&cluster), 0.0);
             drop(cluster);
 
+            // A restored service has the newest level, whichever level its backup has.
+            let dir = backups.path().to_owned();
             let builder = TestClusterBuilder::new(1);
-            let builder = builder
-                .configure(move |config| config.restore_from(backups.path()).format_level(1));
+            let builder = builder.configure(move |config| config.restore_from(&dir));
             let restored = builder.start(build).await.unwrap();
             check(restored.node(0), 0..8).await;
-            // No record of this backup needs level 2.
+            assert_eq!(restored.node(0).admin.formats().await.unwrap().level, 3);
+            drop(restored);
+
+            // The backup records the level that it needs. None of its records needs level 2.
+            let builder = TestClusterBuilder::new(1).configure(move |config| {
+                config
+                    .restore_from(backups.path())
+                    .format_level_for_tests(1)
+            });
+            let restored = builder.start(build).await.unwrap();
+            check(restored.node(0), 0..8).await;
             let needed = if level == 3 { 3 } else { 1 };
             assert_eq!(
                 restored.node(0).admin.formats().await.unwrap().level,

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use tokio::time::sleep;
-use treewarden::app::{Admin, App};
+use treewarden::app::{Admin, App, AppConfig};
 use treewarden::runtime::{ActionOrder, Failure};
 use treewarden::supervisor::Child;
 use treewarden::testkit::{TestCluster, TestClusterBuilder};
@@ -20,14 +20,14 @@ fn current(app: &mut App) -> Result<Admin, Failure> {
 }
 
 fn mixed(app: &mut App) -> Result<Admin, Failure> {
-    with_earlier_node(app, 1)
+    with_outdated_node(app, 1)
 }
 
 /// Makes the node `n2` announce that it reads only up to this level.
-fn with_earlier_node(app: &mut App, level: u32) -> Result<Admin, Failure> {
+fn with_outdated_node(app: &mut App, level: u32) -> Result<Admin, Failure> {
     let node = app.node().unwrap().clone();
     if node.id().name.as_str().starts_with("n2") {
-        app.supervise(Child::future("earlier", move || {
+        app.supervise(Child::future("outdated", move || {
             let node = node.clone();
             async move {
                 let change = node.agent().change_metadata(move |metadata| {
@@ -47,7 +47,7 @@ async fn level(service: &Service) -> u32 {
     service.node(0).formats().await.unwrap().level
 }
 
-/// Also checks that release 0.1.2 would not start in any data directory.
+/// Also checks that each data directory records the level.
 async fn until_complete(service: &Service) {
     for node in service.running() {
         let is_complete = async || {
@@ -88,7 +88,7 @@ fn existing_service_keeps_its_level_until_it_is_upgraded() {
         let is_first = Arc::new(AtomicBool::new(true));
         let builder = TestClusterBuilder::new(1).configure(move |config| {
             if is_first.swap(false, Relaxed) {
-                config.format_level(1)
+                config.format_level_for_tests(1)
             } else {
                 config
             }
@@ -106,7 +106,8 @@ fn existing_service_keeps_its_level_until_it_is_upgraded() {
 #[test]
 fn upgrade_names_the_nodes_that_are_outdated_or_silent() {
     simulate_small(async || {
-        let builder = TestClusterBuilder::new(3).configure(|config| config.format_level(1));
+        let builder =
+            TestClusterBuilder::new(3).configure(|config| config.format_level_for_tests(1));
         let mut service = builder.start(mixed).await.unwrap();
         let refusal = async |service: &Service| {
             sleep(Duration::from_secs(3)).await;
@@ -119,7 +120,7 @@ fn upgrade_names_the_nodes_that_are_outdated_or_silent() {
         };
         let error = refusal(&service).await;
         assert!(
-            error.contains("formats: the node n2 runs an earlier release"),
+            error.contains("formats: the node n2 runs no app, or does not read"),
             "{error}"
         );
         service.stop(2).await;
@@ -141,7 +142,7 @@ fn upgrade_names_the_nodes_that_are_outdated_or_silent() {
 }
 
 #[test]
-fn level_2_stays_while_a_member_runs_its_release() {
+fn level_2_stays_while_a_member_does_not_read_level_3() {
     let replicas = || TestClusterBuilder::new(3).cluster_on_postgres("postgres://simulated");
     for has_voters in [true, false] {
         simulate_small(async || {
@@ -150,15 +151,17 @@ fn level_2_stays_while_a_member_runs_its_release() {
             } else {
                 replicas()
             };
-            let builder = builder.configure(|config| config.format_level(2));
+            let builder = builder.configure(|config| config.format_level_for_tests(2));
             let mut service = builder
-                .start(|app| with_earlier_node(app, 2))
+                .start(|app| with_outdated_node(app, 2))
                 .await
                 .unwrap();
             sleep(Duration::from_secs(3)).await;
             let error = service.node(0).upgrade_formats().await.unwrap_err();
             assert!(
-                error.to_string().contains("runs an earlier release"),
+                error
+                    .to_string()
+                    .contains("does not read the newest formats"),
                 "{error}"
             );
             assert_eq!(level(&service).await, 2);
@@ -179,9 +182,28 @@ fn level_2_stays_while_a_member_runs_its_release() {
 }
 
 #[test]
-fn new_cluster_with_an_outdated_node_keeps_the_old_formats() {
+fn new_cluster_has_the_newest_formats_whatever_its_members_announce() {
     simulate_small(async || {
         let service = TestCluster::start(3, mixed).await.unwrap();
+        assert_eq!(level(&service).await, 3);
+    });
+}
+
+#[test]
+fn no_setting_selects_the_level() {
+    let read = AppConfig::from_variables("test", [("TREEWARDEN__FORMAT_LEVEL", "1")]);
+    let error = read.unwrap_err().to_string();
+    assert!(error.to_lowercase().contains("format_level"), "{error}");
+}
+
+#[test]
+fn upgrade_can_ignore_a_member() {
+    simulate_small(async || {
+        let builder =
+            TestClusterBuilder::new(3).configure(|config| config.format_level_for_tests(1));
+        let service = builder.start(mixed).await.unwrap();
+        sleep(Duration::from_secs(3)).await;
+        assert!(service.node(0).upgrade_formats().await.is_err());
         assert_eq!(level(&service).await, 1);
 
         let mut actions = service.system(0).actions().all().into_iter();

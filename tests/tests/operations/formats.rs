@@ -3,18 +3,18 @@
 use treewarden_test_support::postgres::Server;
 use treewarden_test_support::temp_dir;
 
-use super::{Counter, treewarden};
+use super::{Counter, create_at_level_1, treewarden};
 
-#[test]
-fn confirmed_upgrade_converts_a_running_service_to_rows() {
+#[tokio::test]
+async fn confirmed_upgrade_converts_a_running_service_to_rows() {
     let (Some(server), dir) = (Server::shared(), temp_dir()) else {
         return;
     };
     let variables = vec![
         ("TREEWARDEN__DATABASE_URL", server.url()),
         ("TREEWARDEN__DATABASE_SCHEMA", "formats_command".into()),
-        ("TREEWARDEN__FORMAT_LEVEL", "1".into()),
     ];
+    create_at_level_1("counter", &dir.path().join("data"), &variables).await;
     let start = || Counter::start(&dir.path().join("data"), &variables);
     let counter = start();
     let formats = |arguments| {

@@ -14,6 +14,8 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use treewarden::app::AppConfig;
+use treewarden::testkit::TestClusterBuilder;
 use treewarden_test_support::built;
 use treewarden_test_support::{DEADLINE, free_port, until_blocking};
 
@@ -108,6 +110,19 @@ impl Drop for Counter {
             println!("{}:\n{log}", self.log.display());
         }
     }
+}
+
+/// Creates the data of a service at format level 1, which a process cannot do.
+async fn create_at_level_1(app: &'static str, data_dir: &Path, variables: &Variables) {
+    let data_dir = data_dir.to_owned();
+    let variables = variables.clone();
+    let builder = TestClusterBuilder::new(1).configure(move |_| {
+        let config = AppConfig::from_variables(app, variables.clone()).unwrap();
+        config.data_dir(&data_dir).format_level_for_tests(1)
+    });
+
+    let mut service = builder.start(|_| Ok(())).await.unwrap();
+    service.stop(0).await;
 }
 
 /// Runs the command, and returns its exit code and its output.

@@ -6,7 +6,7 @@ use std::path::Path;
 use treewarden_test_support::browser::Browser;
 use treewarden_test_support::{built, free_port, temp_dir, until_blocking};
 
-use super::{Counter, Variables, treewarden};
+use super::{Counter, Variables, create_at_level_1, treewarden};
 use crate::operate::actions::confirm;
 
 fn start(dir: &Path, variables: Variables) -> Counter {
@@ -26,10 +26,8 @@ async fn dashboard_waits_for_a_backup_and_a_format_upgrade() {
         return;
     };
     let backups = dir.path().join("backups");
-    let variables = vec![
-        ("TREEWARDEN__BACKUP_DIR", backups.display().to_string()),
-        ("TREEWARDEN__FORMAT_LEVEL", "1".into()),
-    ];
+    let variables = vec![("TREEWARDEN__BACKUP_DIR", backups.display().to_string())];
+    create_at_level_1("mailer", &dir.path().join("data"), &Vec::new()).await;
     let app = start(dir.path(), variables);
     browser.open(&format!("http://{}/", app.dashboard)).await;
     confirm(&browser, "formats/mailer", "upgrade", "").await;

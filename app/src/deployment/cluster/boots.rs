@@ -2,8 +2,7 @@
 //!
 //! Two such clusters can share names, secrets and addresses. Each node therefore registers its boot
 //! in its database, and accepts only the boots that are registered there or that it already has as
-//! members. Release 0.1.4 registers nothing, so the rule starts with the format level that excludes
-//! that release.
+//! members. The rule starts once the cluster has formed, which a node sees from its format level.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -21,7 +20,6 @@ use treewarden_supervisor::Child;
 use crate::base::{AppError, Formats, add_check};
 use crate::deployment::schema::Schema;
 
-const REQUIRED_FROM_LEVEL: u32 = 3;
 /// The entry that tells a starting node, which knows no level yet, that the rule applies.
 const REQUIRED: &str = "$";
 /// The shortest time between two rounds.
@@ -114,7 +112,7 @@ impl Boots {
         loop {
             let id = node.id();
             let mut missing = vec![(id.name.to_string(), id.boot.0)];
-            if formats.level() >= Some(REQUIRED_FROM_LEVEL) {
+            if formats.level().is_some() {
                 missing.push((REQUIRED.into(), 0));
             }
             let (has_strangers, is_urgent) = {

@@ -1,10 +1,10 @@
-//! How the nodes of a cluster select, learn and raise the format level.
+//! How the nodes of a cluster record, learn and raise the format level.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 use treewarden_cluster::membership::{DownReason, Metadata, State};
 use treewarden_consensus::VoterState;
 use treewarden_persistence::Store;
@@ -19,11 +19,9 @@ const READS: &str = "treewarden.formats";
 const RETRY_AFTER: Duration = Duration::from_millis(50);
 /// How often a node checks for an upgrade, until it has the newest level.
 const CHECK_EVERY: Duration = Duration::from_secs(2);
-/// How long a new cluster waits for the metadata of its members.
-const GOSSIP_TIMEOUT: Duration = Duration::from_secs(10);
 
 const SILENT: &str = "does not respond";
-const OUTDATED: &str = "runs an earlier release, or no app";
+const OUTDATED: &str = "runs no app, or does not read the newest formats";
 
 impl Peers {
     /// Returns the child without which the node takes no ranges.
@@ -65,7 +63,6 @@ impl Peers {
 
     /// Returns the level that the Raft store has.
     async fn check_level(&self) -> Result<u32, Failure> {
-        let mut started = None;
         loop {
             let known = self.formats.level().unwrap_or(OLDEST);
             match self.sharding.format_level().await? {
@@ -75,60 +72,25 @@ impl Peers {
                     self.formats.learn(level);
                     return Ok(level);
                 }
-                None => {
-                    self.propose(*started.get_or_insert_with(Instant::now))
-                        .await?
-                }
+                // Only the first proposal of any node counts, so the loop reads the level again.
+                None => self.sharding.propose_formats(self.first_level()).await?,
             }
         }
     }
 
-    /// Proposes the level of a new cluster, or waits a moment for its members. Only the first
-    /// proposal of any node counts, so the caller reads the level again after `Ok`. `started` is
-    /// the time of the first call.
-    ///
-    /// Level 1 is `OLDEST`, which release 0.1.2 reads, and level 2 is `UPGRADED`.
-    async fn propose(&self, started: Instant) -> Result<(), Failure> {
-        // A service whose database has stores is not new, even if its Raft store is.
-        if self.has_data || !self.formats.starts_upgraded() {
-            return self.sharding.propose_formats(OLDEST).await;
+    /// Returns the level for a Raft store that has none.
+    fn first_level(&self) -> u32 {
+        // A service whose database has stores is not new, even if its Raft store is. Its level
+        // rises to that of the stores when they are opened.
+        if self.has_data {
+            OLDEST
+        } else {
+            self.formats.initial()
         }
-
-        // The level is the highest one that the settings allow and that all announcing members
-        // read. Release 0.1.4 announces level 2. A member that announces none is an obstacle below.
-        let members = self.node.members();
-        let alive = members.iter().filter(|member| member.state == State::Alive);
-        let announced = alive.filter_map(|member| announced_level(&member.record.metadata));
-        let level = announced
-            .fold(self.formats.initial(), u32::min)
-            .max(UPGRADED);
-
-        // Every release that runs without voters reads level 2.
-        if self.authority.raft().is_none() {
-            return self.sharding.propose_formats(level).await;
-        }
-
-        // A Raft store is bootstrapped only when all of its voters are running, so each of them can
-        // be expected to announce its level.
-        let voters = self
-            .node
-            .consensus_settings()
-            .map(|settings| settings.voters().to_vec());
-        let Some(obstacles) = describe(&self.obstacles(level, voters.unwrap_or_default())) else {
-            return self.sharding.propose_formats(level).await;
-        };
-
-        // An obstacle may only be a voter whose announcement has not arrived yet.
-        if started.elapsed() < GOSSIP_TIMEOUT {
-            sleep(RETRY_AFTER).await;
-            return Ok(());
-        }
-        tracing::warn!(target: "treewarden::app", "the new cluster cannot use the newest formats: {obstacles}");
-        self.sharding.propose_formats(OLDEST).await
     }
 
-    /// Returns the voters and members that may not read a level, with the reasons.
-    fn obstacles(&self, level: u32, voters: Vec<String>) -> BTreeMap<String, &'static str> {
+    /// Returns the voters and members that may not read the newest level, with the reasons.
+    fn obstacles(&self, voters: Vec<String>) -> BTreeMap<String, &'static str> {
         let mut obstacles = BTreeMap::from_iter(voters.into_iter().map(|voter| (voter, SILENT)));
         let members = self.node.members();
         let own = self.node.agent().metadata();
@@ -142,7 +104,7 @@ impl Peers {
         for (name, state, metadata) in
             others.chain([(self.node.id().name.to_string(), State::Alive, &own)])
         {
-            let reads = announced_level(metadata) >= Some(level);
+            let reads = announced_level(metadata) >= Some(NEWEST);
             match state {
                 State::Alive if reads => obstacles.remove(&name),
                 State::Alive => obstacles.insert(name, OUTDATED),
@@ -165,10 +127,7 @@ impl Peers {
             Some(raft) => raft.report().await?.voters,
             None => Vec::new(),
         };
-        let mut obstacles = self.obstacles(
-            NEWEST,
-            voters.iter().map(|voter| voter.node.clone()).collect(),
-        );
+        let mut obstacles = self.obstacles(voters.iter().map(|voter| voter.node.clone()).collect());
         let missing = voters
             .into_iter()
             .filter(|voter| matches!(voter.state, VoterState::Missing { .. }));

@@ -24,7 +24,7 @@ type Counts = BTreeMap<String, u64>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FormatStatus {
-    /// The level that the service writes. Release 0.1.2 reads only level 1, and 0.1.4 up to level 2.
+    /// The level that the service writes, from 1 to 3. A new service has level 3.
     pub level: u32,
     /// The amount of each kind of unfinished work, by its description.
     pub remaining: BTreeMap<String, u64>,
@@ -36,35 +36,31 @@ impl FormatStatus {
     pub fn is_complete(&self) -> bool {
         self.level == NEWEST && self.remaining.is_empty()
     }
-
-    fn describe(&self) -> String {
-        let level = self.level;
-        if self.is_complete() {
-            return format!("the service has format level {level}");
-        }
-        if level < NEWEST {
-            return format!(
-                "the service has format level {level}, and can be upgraded to {NEWEST}"
-            );
-        }
-        let remaining = self.remaining.iter();
-        let remaining: String = remaining
-            .map(|(what, count)| format!("; {what}: {count}"))
-            .collect();
-        format!("migrating to format level {level}{remaining}")
-    }
 }
 
 impl fmt::Display for FormatStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Earlier releases of `treewarden formats` wait for this prefix.
-        let prefix = if self.is_complete() { "done: " } else { "" };
-        write!(f, "{prefix}{}", self.describe())
+        let level = self.level;
+        if self.is_complete() {
+            return write!(f, "the service has format level {level}");
+        }
+        if level < NEWEST {
+            return write!(
+                f,
+                "the service has format level {level}, and can be upgraded to {NEWEST}"
+            );
+        }
+
+        write!(f, "migrating to format level {level}")?;
+        for (what, count) in &self.remaining {
+            write!(f, "; {what}: {count}")?;
+        }
+        Ok(())
     }
 }
 
 impl Admin {
-    /// Switches the service to the newest stored formats. **No earlier release can run it afterwards.**
+    /// Switches the service to the newest stored formats. **This cannot be undone.**
     ///
     /// It returns once the decision is durable. The data is migrated in the background, also after a
     /// restart, and [`formats`](Self::formats) reports the progress. Repeating the call is safe.
@@ -72,7 +68,7 @@ impl Admin {
     /// # Errors
     ///
     /// Fails with [`AdminError::Unsupported`], which names the nodes, while a member or a voter of
-    /// the cluster runs an earlier release or does not respond.
+    /// the cluster runs no app, does not read the newest formats, or does not respond.
     pub async fn upgrade_formats(&self) -> Result<(), AdminError> {
         self.upgrade_formats_ignoring(&[]).await
     }
@@ -139,12 +135,12 @@ pub(crate) fn install(wiring: &mut Wiring) {
         let formats = formats.clone();
         let dir = dir.clone();
         async move {
-            // Every release can read the oldest level, so only a higher one is recorded.
+            // A new record has the oldest level, so only a higher one is written.
             let mut level = OLDEST;
             while level < NEWEST {
                 level = formats.above(level).await;
-                // The record makes earlier releases refuse this directory. A failure is harmless,
-                // because they also refuse the stores, and the next start tries again.
+                // A program that does not know the level then refuses this directory. A failure is
+                // harmless, because it also refuses the stores, and the next start tries again.
                 if let Err(error) = record_level(dir.clone(), level).await {
                     tracing::debug!(target: "treewarden::app", %error, "failed to record the format level");
                 }
@@ -187,12 +183,11 @@ pub(crate) fn actions(admin: &Arc<Admin>) -> [Action; 5] {
         let admin = polled.clone();
         async move {
             let status = admin.formats().await?;
-            let (is_done, text) = (status.is_complete(), status.describe());
+            let (is_done, text) = (status.is_complete(), status.to_string());
             Ok(serde_json::json!({ "is_done": is_done, "text": text }).to_string())
         }
     });
-    let upgrades = "Migrates the service to the newest stored formats. This is permanent, and \
-                    no earlier release can run the service afterwards.";
+    let upgrades = "Migrates the service to the newest stored formats. This cannot be undone.";
     [
         action(
             "status",

@@ -262,7 +262,7 @@ fn timers_on_disk_recover_from_a_clock_that_was_ahead() {
 #[test]
 fn timers_move_to_disk_only_after_the_upgrade_and_despite_kills() {
     simulate_small(async || {
-        let (mut app, _) = start_with(|config| config.format_level(1)).await;
+        let (mut app, _) = start_with(|config| config.format_level_for_tests(1)).await;
         act(&app, "k", timers(600, 2 * HOUR)).await;
         sleep(10 * SECOND).await;
         until_placed(&app, 600, 0).await;
@@ -276,7 +276,7 @@ fn timers_move_to_disk_only_after_the_upgrade_and_despite_kills() {
         let is_done = async || {
             run_action(&app, "formats/test", "status")
                 .await
-                .starts_with("done")
+                .ends_with("has format level 3")
         };
         until_async("the migration is done", is_done).await;
         until_placed(&app, 0, 600).await;
@@ -299,8 +299,11 @@ fn backup_with_timers_on_disk_restores_into_a_cluster_and_upgrades_it() {
         crate::app::fixtures::bank::back_up(app.system(0)).await;
         drop(app);
 
-        let app = TestClusterBuilder::new(3)
-            .configure(move |config| config.restore_from(backups.path()).format_level(1));
+        let app = TestClusterBuilder::new(3).configure(move |config| {
+            config
+                .restore_from(backups.path())
+                .format_level_for_tests(1)
+        });
         let app = app.start(build).await.unwrap();
         until_metric(&app, "app_format_level", "", 2).await;
         app.advance(2 * HOUR + 10 * SECOND).await;

@@ -128,7 +128,7 @@ async fn start(
         let config = config
             .backup_dir(&dir)
             .backup_every(every)
-            .format_level(level)
+            .format_level_for_tests(level)
             .index_cache_kib(cache);
         match storage {
             Storage::Disks => config,
