@@ -11,9 +11,7 @@ pub(crate) struct Row {
     pub(crate) address: SocketAddr,
     /// The replicas with a row that it does not reach.
     pub(crate) unreached: BTreeSet<String>,
-    /// It is `None` for a replica of release 0.1.4.
-    #[serde(default)]
-    pub(crate) standing: Option<Standing>,
+    pub(crate) standing: Standing,
     /// Whether its peers should ask for its eviction when it seems to have crashed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_evictable: bool,

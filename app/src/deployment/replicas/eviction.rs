@@ -62,10 +62,10 @@ impl Watchers {
             let is_needed = self.running.len() < NEIGHBORS || self.evictor.is_own(row.address);
             if row.is_evictable
                 && is_needed
-                && let Some(standing) = row.standing.filter(|standing| standing.group.is_some())
+                && row.standing.group.is_some()
                 && let Ok(name) = NodeName::new(name.as_str())
             {
-                let boot = BootUid(standing.boot);
+                let boot = BootUid(row.standing.boot);
                 let peer = NodeId { name, boot };
                 let task = before.remove(&peer);
                 let task = task.unwrap_or_else(|| self.start(peer.clone(), row.address));

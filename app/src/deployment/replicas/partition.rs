@@ -41,9 +41,8 @@ struct Rank<'a> {
     name: &'a str,
 }
 
-/// A replica of release 0.1.4 does not publish whether it serves.
 fn serves(row: &Row) -> bool {
-    row.standing.is_none_or(|standing| standing.group.is_some())
+    row.standing.group.is_some()
 }
 
 fn without_contact<'a>(
@@ -51,9 +50,8 @@ fn without_contact<'a>(
     name: &'a str,
 ) -> impl Iterator<Item = (&'a String, &'a Row)> {
     // A newcomer waits for the report of each serving replica, which may be unable to dial it.
-    let is_unseen = |row: &Row, by: &Row| {
-        !serves(row) && serves(by) && by.standing.is_some_and(|by| by.seen < row.revision)
-    };
+    let is_unseen =
+        |row: &Row, by: &Row| !serves(row) && serves(by) && by.standing.seen < row.revision;
     let own = &rows[name];
     rows.iter().filter(move |(peer, row)| {
         row.unreached.contains(name) || own.unreached.contains(*peer) || is_unseen(own, row)
@@ -76,11 +74,7 @@ fn missed_by<'a>(rows: &'a Rows, row: &'a Row) -> impl Iterator<Item = &'a Row> 
 }
 
 fn rank<'a>(rows: &'a Rows, name: &'a str) -> Rank<'a> {
-    let oldest = rows.values().filter_map(|row| row.standing?.group).min();
-    let group_of = |row: &Row| match row.standing {
-        Some(standing) => standing.group.unwrap_or(u64::MAX),
-        None => oldest.unwrap_or(0),
-    };
+    let group_of = |row: &Row| row.standing.group.unwrap_or(u64::MAX);
     let own = &rows[name];
     let lost = || without_contact(rows, name).map(|(_, row)| row);
     Rank {
@@ -131,7 +125,7 @@ impl Partition {
         let reached = rows
             .iter()
             .filter(|(peer, _)| !self.lost.contains_key(*peer));
-        let groups = reached.filter_map(|(_, row)| row.standing?.group);
+        let groups = reached.filter_map(|(_, row)| row.standing.group);
         self.group = takes_part.then(|| groups.min().unwrap_or(own.revision));
     }
 

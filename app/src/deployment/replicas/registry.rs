@@ -11,7 +11,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::Node;
 use treewarden_cluster::membership::{NodeId, State};
 use treewarden_cluster::partition::{PartitionPolicy, Verdict, View};
-use treewarden_persistence::storage::cluster_table::{Request, Verb};
+use treewarden_persistence::storage::cluster_table::{Entry, Request, Verb};
 use treewarden_runtime::{Failure, HealthProblem, MetricFamily};
 use treewarden_sharding::Sharding;
 use treewarden_supervisor::Child;
@@ -271,11 +271,11 @@ impl Replica {
         Row {
             address: self.node.agent().addr(),
             unreached: unreached.cloned().collect(),
-            standing: Some(Standing {
+            standing: Standing {
                 boot: id.boot.0,
                 seen: seen.unwrap_or(0),
                 group,
-            }),
+            },
             is_evictable: self.authority.is_evictable,
             revision: self.revision.load(Relaxed),
         }
@@ -323,15 +323,7 @@ impl Replica {
         if let Some(entry) = announced.first() {
             self.revision.store(entry.revision, Relaxed);
         }
-        let mut rows = Rows::new();
-        for entry in listed {
-            let row = Row {
-                revision: entry.revision,
-                ..serde_json::from_slice(&entry.value)?
-            };
-            rows.insert(entry.name[PREFIX.len()..].into(), row);
-        }
-        Ok(rows)
+        listed.iter().map(decode_row).collect()
     }
 
     /// Tells the policy which unreachable members have no row. They get one TTL to write it again.
@@ -408,5 +400,42 @@ impl Replica {
             None => (!takes_part)
                 .then(|| problem("this replica is waiting for contact with the others")),
         }
+    }
+}
+
+/// Returns the name and the row of a replica.
+///
+/// An unreadable row is an error, because skipping it would let this replica serve beside one that
+/// it knows nothing about. The error ends when that replica has stopped and its row has expired.
+fn decode_row(entry: &Entry) -> Result<(String, Row), Failure> {
+    let name = &entry.name[PREFIX.len()..];
+    let mut row: Row = serde_json::from_slice(&entry.value).map_err(|error| {
+        Failure::msg(format!(
+            "failed to read the row of the replica {name}: {error}; that replica runs an \
+             unsupported release, so stop it"
+        ))
+    })?;
+    row.revision = entry.revision;
+    Ok((name.into(), row))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn row_without_a_standing_is_refused_with_its_name() {
+        let entry = |standing: &str| Entry {
+            name: "replica/a".into(),
+            revision: 7,
+            value: format!(r#"{{"address":"127.0.0.1:1","unreached":[]{standing}}}"#).into(),
+        };
+
+        let standing = r#","standing":{"boot":1,"seen":2,"group":null}"#;
+        let (name, row) = decode_row(&entry(standing)).unwrap();
+        assert_eq!((&*name, row.revision, row.standing.boot), ("a", 7, 1));
+
+        let error = decode_row(&entry("")).unwrap_err().to_string();
+        assert!(error.contains("the replica a: missing field"), "{error}");
     }
 }

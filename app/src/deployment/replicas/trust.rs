@@ -28,8 +28,7 @@ pub(super) struct Trust {
 #[derive(Debug)]
 struct Peer {
     name: String,
-    /// A replica of release 0.1.4 registers only its name.
-    boot: Option<u64>,
+    boot: u64,
     until: Instant,
 }
 
@@ -39,7 +38,7 @@ impl Trust {
     pub(super) fn extend(&self, rows: &Rows, until: Instant) {
         let mut peers = self.peers.locked();
         for (name, row) in rows.iter() {
-            let boot = row.standing.map(|standing| standing.boot);
+            let boot = row.standing.boot;
             let mut known = peers.iter_mut();
             match known.find(|peer| peer.boot == boot && peer.name == *name) {
                 Some(peer) => peer.until = until,
@@ -67,9 +66,7 @@ impl Trust {
 
 impl Admission for Trust {
     fn admits(&self, node: &NodeId) -> bool {
-        let is_node = |peer: &Peer| {
-            peer.boot.is_none_or(|boot| boot == node.boot.0) && peer.name == node.name.as_str()
-        };
+        let is_node = |peer: &Peer| peer.boot == node.boot.0 && peer.name == node.name.as_str();
         if self.peers.locked().iter().any(is_node) {
             return true;
         }

@@ -64,9 +64,6 @@ impl ClusterTable {
     /// `replica` is the name of its row, and `holder` is the start of the values of its session and
     /// its coordinator's lease. Returns the fencing token of the session, or `None` if there is no
     /// session that may be evicted.
-    ///
-    /// Unlike the SQL function, it does not check for replicas of an earlier release, because no
-    /// simulated replica runs one.
     fn evict(
         &mut self,
         now: Duration,

@@ -194,10 +194,6 @@ fn update_keeps_the_leases_and_the_privileges_of_a_release() {
         "SET ROLE running; SELECT entry_revision FROM {renew} WHERE request = 1"
     ));
     assert_eq!(renewed.lines().last().unwrap().parse().ok(), token);
-
-    // The script of that release can be applied again.
-    table.sql(RELEASED);
-    assert_eq!(table.acquire("lease", "a", HOUR), token);
 }
 
 #[tokio::test]
@@ -265,26 +261,10 @@ fn only_a_silent_session_that_allows_it_is_evicted() {
 }
 
 #[test]
-fn evictions_and_sessions_of_earlier_releases_exclude_each_other() {
-    let Some(table) = Table::create("mixed_evictions") else {
+fn stored_function_without_evictions_ignores_the_request() {
+    let Some(table) = Table::create("no_evictions") else {
         return;
     };
-    let join_earlier = || table.acquire("sharding/shop/node/old", "old#1/1", 2 * HOUR);
-    join_earlier().unwrap();
-    table.join("a").unwrap();
-    table.pass_an_hour();
-    assert_eq!(table.evict(1, "a"), None);
-
-    table.join("a").unwrap();
-    table.pass_an_hour();
-    until_blocking("the earlier session is over", || {
-        table.evict(1, "a").is_some()
-    });
-    assert_eq!(join_earlier(), None);
-    table.pass_an_hour();
-    assert!(join_earlier().is_some());
-
-    // The function of an earlier release ignores the request.
     table.sql(RELEASED);
     let token = table.join("b");
     table.pass_an_hour();

@@ -168,9 +168,9 @@ async fn call(
     let each = || requests.iter();
     let verbs: Vec<_> = each()
         .map(|request| match request.verb {
-            // An eviction is sent as a release without a revision, which the functions of earlier
-            // releases ignore. For an unknown verb, they would fail the batch or give the lease
-            // away.
+            // An eviction is sent as a release without a revision. A schema can still have a
+            // function without evictions, which ignores that request. For an unknown verb, it would
+            // fail the batch or give the lease away.
             Verb::Evict => "Release".into(),
             verb => format!("{verb:?}"),
         })
@@ -216,7 +216,7 @@ async fn exists(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     has_all(client, schema, &["cluster_entry"]).await
 }
 
-/// Returns whether the schema has both tables, and a newer function than that of release 0.1.5.
+/// Returns whether the schema has both tables, and a function that supports evictions.
 async fn is_current(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     let select = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
                   WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ '<<eviction>>'";
@@ -259,7 +259,7 @@ async fn create(link: &Link) -> Result<(), Failure> {
                 return Err(Failure::Refused(text));
             }
 
-            // The functions of earlier releases have the same arguments and results.
+            // Every stored version of the function has the same arguments and results.
             tracing::warn!(
                 "failed to update the table for replicas, which therefore lacks evictions and the \
                  fixes of this release: {reason}"

@@ -39,7 +39,7 @@ $$;
 -- that ticks also marks the expired leases, so the others need not read each lease's renewal.
 --
 -- A `Release` without a revision asks to evict a replica. The value of a lease ends with the
--- milliseconds that an eviction may cut off, unless its holder runs release 0.1.5 or an earlier one.
+-- milliseconds that an eviction may cut off. A value without that suffix is never evicted.
 CREATE OR REPLACE FUNCTION cluster_exchange(
     schema_name text, is_verified boolean, own_timeline bigint, highest bigint,
     verbs text[], names text[], contents bytea[], revisions bigint[], millis bigint[]
@@ -176,12 +176,6 @@ BEGIN
             CONTINUE WHEN CASE r.verb WHEN 'Write' THEN held.revision IS DISTINCT FROM r.revision
                 ELSE r.revision IS NOT NULL END;
 
-            -- An earlier release would repeat outside calls that an evicted replica may be making.
-            IF r.verb = 'Acquire' AND starts_with(r.name, 'sharding/') AND encode(r.value, 'escape') !~ evictable THEN
-                CONTINUE WHEN NOT pg_try_advisory_xact_lock_shared(eviction_lock);
-                CONTINUE WHEN EXISTS (SELECT FROM cluster_entry WHERE name = 'eviction' AND ends > moment);
-            END IF;
-
             SELECT 1 + greatest(highest, max(revision), (date_part('epoch', moment) * 1000)::bigint)
             INTO highest FROM cluster_entry WHERE name > '$clock';
             IF held.revision IS NULL THEN
@@ -220,10 +214,6 @@ BEGIN
                 EXIT eviction WHEN NOT pg_try_advisory_xact_lock(eviction_lock);
                 PERFORM FROM cluster_entry WHERE name = r.session FOR UPDATE NOWAIT;
             END LOOP;
-            EXIT eviction WHEN EXISTS (
-                SELECT FROM cluster_entry WHERE name > 'sharding/' AND name < 'sharding0'
-                    AND ends IS NOT NULL AND timeline <> 0 AND encode(value, 'escape') !~ evictable
-            );
 
             PERFORM FROM cluster_entry WHERE name = 'eviction' FOR UPDATE NOWAIT;
             INSERT INTO cluster_entry AS e VALUES ('eviction', 0, '0', expiry, own_timeline)

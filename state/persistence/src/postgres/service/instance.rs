@@ -1,8 +1,7 @@
 //! [`Instance`]: the start of the server process and the file of a table, which are cheap to check.
 //!
 //! The text of the start depends on `extra_float_digits`, which another client of a pooler can leave
-//! in a session. So starts are compared as numbers. The text is still stored as the session writes
-//! it, because the nodes of releases up to 0.1.5 compare it with their own.
+//! in a session. So starts are compared as numbers. The text is stored as the session writes it.
 
 use std::fmt;
 
