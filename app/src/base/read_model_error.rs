@@ -23,9 +23,6 @@ pub enum ReadModelError {
     /// A text is not that of a [`WriteToken`](crate::WriteToken).
     #[error("invalid write token")]
     InvalidToken,
-    /// Earlier releases returned this for a query whose key has more than 256 bytes.
-    #[error("the key of the query has {0} bytes; the limit is 256")]
-    KeyTooLong(usize),
 }
 
 /// The response names no read model or key. The details go to the log.
@@ -40,10 +37,9 @@ impl IntoResponse for ReadModelError {
                 );
                 Refusal::Busy.into_response()
             }
-            Self::InvalidLimit(_)
-            | Self::InvalidCursor
-            | Self::InvalidToken
-            | Self::KeyTooLong(_) => (StatusCode::BAD_REQUEST, format!("{self}\n")).into_response(),
+            Self::InvalidLimit(_) | Self::InvalidCursor | Self::InvalidToken => {
+                (StatusCode::BAD_REQUEST, format!("{self}\n")).into_response()
+            }
             Self::BadRow(_) => {
                 tracing::warn!(
                     target: "treewarden::app",

@@ -153,7 +153,7 @@ pub(crate) fn call<'a>(
                 let attempt = |_| {
                     send(Some(Origin::Call {
                         key: idempotency_key.clone(),
-                        window: Some(window),
+                        window,
                         operator: options.operator.clone(),
                         deadline_ms,
                     }))
@@ -236,12 +236,7 @@ async fn call_with_id<F: Future<Output = Result<Response, AskError>>>(
             deadline_ms,
         })))
     };
-    match with_retries(retries, safeguard, attempt).await {
-        // No attempt has had an effect. The owner may run a release that knows no IDs.
-        Err(CallError::UnknownCommand(_)) => {}
-        result => return result,
-    }
-    with_retries(retries, Safeguard::None, |_| send(None)).await
+    with_retries(retries, safeguard, attempt).await
 }
 
 /// Makes one attempt. The `Response` is the entity's reply or its refusal.

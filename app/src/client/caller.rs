@@ -8,7 +8,7 @@ use treewarden_runtime::AskError;
 
 use crate::base::{CallError, Range};
 use crate::node::Shared;
-use crate::protocol::{ACTIVITY_HAS_ENDED, IS_PENDING, RangeErrorKind, with_activity};
+use crate::protocol::{ACTIVITY_HAS_ENDED, IS_PENDING, with_activity};
 
 /// An activity whose function makes calls.
 #[derive(Clone)]
@@ -44,8 +44,6 @@ impl Caller {
         match timeout_at(deadline, asking).await {
             Ok(Ok(true)) => Ok(()),
             Ok(Ok(false)) => Err(CallError::Rejected(ACTIVITY_HAS_ENDED.into())),
-            // The owner runs release 0.1.3.
-            Ok(Err(error)) if RangeErrorKind::UnknownService.matches(&error) => Ok(()),
             // The call was not sent, so it is safe to repeat.
             Ok(Err(_)) | Err(_) => Err(AskError::Dead.into()),
         }

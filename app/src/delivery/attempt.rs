@@ -19,8 +19,7 @@ use crate::deployment::{Leaving, Wiring};
 use crate::entity::Run;
 use crate::node::Shared;
 use crate::protocol::{
-    Attempted, Cause, Origin, Progress, RangeErrorKind, Refusal, Sender, Subject, TRIAL, Trace,
-    envelope, failure,
+    Attempted, Cause, Origin, Progress, Refusal, Sender, Subject, TRIAL, Trace, envelope, failure,
 };
 use crate::scheduler::Suspicion;
 use crate::tables::{Holds, Messaging, Phase, serve_range, watched};
@@ -61,10 +60,6 @@ async fn ask(shared: &Shared, request: EntityRequest) -> Attempted {
     let origin = request.origin;
     match ask_once(shared, &request.entity, request.command, &origin).await {
         Ok(Ok(_)) => Attempted::Delivered,
-        // Release 0.1.2 does not know this origin. If it is the command, the next attempt shows that.
-        Ok(Err(refusal)) if refusal.is_unknown() && matches!(origin, Origin::Pipelined(..)) => {
-            Attempted::NotStarted
-        }
         Ok(Err(refusal)) => refusal.into(),
         Err(error @ (CallError::Rejected(_) | CallError::Ask(AskError::Incompatible))) => {
             failure(Cause::Certain, error)
@@ -87,11 +82,7 @@ async fn ask_for_trial(shared: &Shared, request: EntityRequest) -> Attempted {
         called = shared.call_range_within(range, TRIAL, &sent, limit) => called,
         () = failover => return failure(Cause::Interrupted, AskError::Disconnected),
     };
-    match called {
-        Ok(attempted) => attempted,
-        Err(error) if RangeErrorKind::UnknownService.matches(&error) => ask(shared, request).await,
-        Err(error) => failure(Cause::Interrupted, error),
-    }
+    called.unwrap_or_else(|error| failure(Cause::Interrupted, error))
 }
 
 pub(super) fn serve(wiring: &mut Wiring) {

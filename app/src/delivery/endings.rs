@@ -76,7 +76,7 @@ pub(super) fn timed_out(error: Option<String>) -> Report {
 
 /// Suspends an activity's total timeout with `None`, or else restarts it if it is suspended.
 ///
-/// A suspension is stored as a timer that is never due, so it also holds in an earlier release.
+/// A suspension is stored as a timer that is never due.
 pub(super) async fn set_timeout(
     shared: &Shared,
     timers: &Queue,

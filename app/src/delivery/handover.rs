@@ -24,7 +24,7 @@ use crate::base::Range;
 use crate::deployment::Wiring;
 use crate::entity::Run;
 use crate::node::Shared;
-use crate::protocol::{Attempted, Handover, REPORT, RangeErrorKind, WITHDRAW};
+use crate::protocol::{Attempted, Handover, REPORT, WITHDRAW};
 use crate::tables::{Busy, Holds, Messaging, Phase, Queue, serve_range};
 
 /// Waits for the call that an earlier owner has started, and returns its outcome. Returns `None` if
@@ -130,19 +130,6 @@ impl Calls {
     async fn report_outcomes(&mut self) {
         let outbox = &self.outbox;
 
-        // An earlier release repeats the calls at once, and continues with the next ones. A call
-        // that kept running here could then arrive out of order.
-        let empty: Report = (outbox.clone(), Vec::new());
-        let probed = self.shared.notify_range(self.range, REPORT, &empty).await;
-        if probed.is_err_and(|error| RangeErrorKind::UnknownService.matches(&error)) {
-            tracing::warn!(
-                target: "treewarden::app",
-                outbox, calls = self.own.len(),
-                "cancelled outbox calls, because their range's new owner runs 0.1.2 and repeats them"
-            );
-            return;
-        }
-
         // Attempts that have ended together share one report.
         while let Some(first) = self.attempts.join_next().await {
             let others = std::iter::from_fn(|| self.attempts.try_join_next());
@@ -168,15 +155,15 @@ impl Calls {
     }
 
     /// Tells the range's owner that the unreported calls have stopped, however long the range stays
-    /// without one. An earlier release does not have the service, and waits for their timeouts.
+    /// without one.
     async fn withdraw(&self) {
-        while !self.own.is_empty()
-            && let Err(error) = self
-                .shared
-                .notify_range(self.range, WITHDRAW, &self.own)
-                .await
-            && !RangeErrorKind::UnknownService.matches(&error)
-        {}
+        if self.own.is_empty() {
+            return;
+        }
+
+        // Each notification already retries with backoff, so the loop needs no pause.
+        let notify = || self.shared.notify_range(self.range, WITHDRAW, &self.own);
+        while notify().await.is_err() {}
     }
 }
 
@@ -208,7 +195,7 @@ pub(super) fn serve(wiring: &mut Wiring) {
         wiring,
         REPORT,
         |shared, state, (outbox, ended): Report| async move {
-            // An empty report only checks whether this release supports handovers.
+            // The protocol allows an empty report, which needs no write.
             if ended.is_empty() {
                 return Ok(());
             }

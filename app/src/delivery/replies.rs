@@ -14,8 +14,7 @@ use crate::base::Range;
 use crate::deployment::Wiring;
 use crate::node::Shared;
 use crate::protocol::{
-    ANSWERING, Answer, Gathered, Message, Part, REPLIES, RangeErrorKind, Record, TimerSet,
-    envelope, flow, text_of,
+    ANSWERING, Answer, Gathered, Message, Part, REPLIES, Record, TimerSet, envelope, flow, text_of,
 };
 use crate::tables::{Messaging, Queue, payload, serve_range};
 
@@ -62,7 +61,6 @@ async fn query(shared: &Shared, range: Range, entity: &str, timer: &str) -> Vec<
         loop {
             match shared.query_range(range, REPLIES, &(entity, timer)).await {
                 Ok(indexes) => return indexes,
-                Err(error) if RangeErrorKind::UnknownService.matches(&error) => return Vec::new(),
                 Err(_) => sleep(QUERY_PAUSE).await,
             }
         }

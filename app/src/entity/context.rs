@@ -178,8 +178,7 @@ impl<E: DurableEntity> Context<E> {
     /// that the entity has sent still take effect. Replies to calls with an idempotency key are kept
     /// until they expire, so a repeated call does not create the entity again.
     ///
-    /// The bytes leave the disks with compaction, or with a [purge](crate::Admin::purge). The
-    /// first deletion upgrades a store to a format that earlier releases refuse to open.
+    /// The bytes leave the disks with compaction, or with a [purge](crate::Admin::purge).
     ///
     /// # Examples
     ///

@@ -1,7 +1,7 @@
 //! Converts the entity's state within a reply, if its owner runs the previous or the next release.
 //!
-//! A reply has no version, because earlier releases could not read one. So only a reply that does
-//! not decode is converted, and only if exactly one neighboring version of the state makes it decode.
+//! A reply has no version on the wire. So only a reply that does not decode is converted, and only
+//! if exactly one neighboring version of the state makes it decode.
 
 use std::any::Any;
 

@@ -249,9 +249,7 @@ impl Shared {
                 let calling =
                     self.call_encoded(range, service, request.clone(), NOTIFY_ATTEMPT_TIMEOUT);
                 match calling.await {
-                    Err(error)
-                        if !RangeErrorKind::UnknownService.matches(&error)
-                            && started.elapsed() < NOTIFY_TOTAL_TIMEOUT => {}
+                    Err(_) if started.elapsed() < NOTIFY_TOTAL_TIMEOUT => {}
                     result => return result,
                 }
                 failures += 1;

@@ -192,7 +192,7 @@ pub(crate) struct Awaited {
 pub(crate) struct Saved {
     pub(crate) step: u64,
     pub(crate) value: Bytes,
-    /// The Unix time, unless release 0.1.3 has stored it.
+    /// The Unix time. Progress that release 0.1.3 has stored lacks it.
     pub(crate) at_ms: Option<u64>,
 }
 

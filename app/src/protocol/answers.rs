@@ -2,8 +2,7 @@
 //!
 //! The sender waits with the timer of an activity, and wraps its command with a [`ReturnAddress`].
 //! The receiver commits an [`Answer`] as a message. The last answer to a request runs the command of
-//! that timer, and any other answer changes the timer. Earlier releases cannot decode either
-//! command, so both wait for an upgrade.
+//! that timer, and any other answer changes the timer.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -30,10 +29,10 @@ pub(crate) struct ReturnAddress {
     /// The name of the timer, without its padding.
     pub(crate) timer: String,
     pub(crate) part: Part,
-    /// The range of an index in which the receiver must still be. Earlier releases ignore it.
+    /// The range of an index in which the receiver must still be.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) within: Option<IndexRange>,
-    /// The command that awaits a request, before and after its outcome. Earlier releases ignore it.
+    /// The command that awaits a request, before and after its outcome.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) then: Option<[Bytes; 2]>,
 }
@@ -176,7 +175,7 @@ pub(crate) struct BulkProgress {
     /// The numbers of the commands without an answer.
     pub(crate) unanswered: BTreeSet<u64>,
     pub(crate) counts: BulkCounts,
-    /// Earlier releases drop it.
+    /// The marks that omit the entities which were created during the operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) horizon: Option<Horizon>,
 }

@@ -61,6 +61,6 @@ pub(crate) struct Cursor {
     /// A random number that identifies the owner's buffer.
     pub(crate) buffer: u64,
     pub(crate) next: u64,
-    /// The subscriber's first place, until it has had a gap. Earlier releases ignore it.
+    /// The subscriber's first place, until it has had a gap.
     pub(crate) joined: Option<u64>,
 }

@@ -11,8 +11,8 @@ pub(crate) const CALLED: &str = "called";
 /// The event with the highest expired ID of each caller.
 pub(crate) const CALLS_EXPIRED: &str = "calls-expired";
 
-/// The headers of a call with 17 bytes in place of its idempotency key. Earlier releases schedule
-/// it as a call, and then refuse it as an unknown command.
+/// The headers of a call with 17 bytes in place of its idempotency key. They start like
+/// those of any other call, but are not valid CBOR for an [`Origin`](super::Origin).
 const HEADERS: &[u8] = b"\xa1\x66origin\xa1\x64Call\x51";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -63,13 +63,12 @@ impl CallAttempt {
 
     pub(crate) fn of_headers(headers: &[u8]) -> Option<Self> {
         let (id, rest) = CallId::split(headers.strip_prefix(HEADERS)?)?;
-        // Earlier releases write and read only the first flag.
-        let deadline = rest.get(2..).and_then(<[u8]>::first_chunk);
+        let (&[supersedes, is_single], rest) = rest.split_first_chunk()?;
         Some(Self {
             id,
-            supersedes: *rest.first()? != 0,
-            is_single: rest.get(1) == Some(&1),
-            deadline_ms: deadline.copied().map(u64::from_be_bytes),
+            supersedes: supersedes != 0,
+            is_single: is_single != 0,
+            deadline_ms: rest.first_chunk().copied().map(u64::from_be_bytes),
         })
     }
 }

@@ -23,7 +23,8 @@ impl CauseId {
         (u128::from(self.0) << 64) | u128::from(self.1)
     }
 
-    /// Identifies a message that stores no ID. Its sender never runs again, or is an earlier release.
+    /// Identifies a message that stores no ID. Its sender never runs again, or has stored it before
+    /// messages had IDs.
     pub(crate) fn of_message(range: Range, id: u64, queued_ms: u64) -> Self {
         Self((u64::from(range.0) << 48) ^ queued_ms, id)
     }

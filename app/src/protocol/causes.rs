@@ -61,11 +61,7 @@ impl Causes {
     /// `entity` has the names of the app and of the entity type, and the entity's key.
     pub(crate) fn of(origin: &Origin, entity: [&str; 3], command: &Bytes) -> Self {
         Self::new(match origin {
-            Origin::Call {
-                key,
-                window: Some(window),
-                ..
-            } => {
+            Origin::Call { key, window, .. } => {
                 let [app, entity_type, entity_key] = entity.map(str::as_bytes);
                 let window = window.to_be_bytes();
                 let parts = [app, entity_type, entity_key, key.as_bytes(), &window];
@@ -85,7 +81,7 @@ impl Causes {
             } => ActivityTimer::parse(name).map_or(*cause, |timer| {
                 Some(CauseId::of_outcome(timer.key, timer.outcome(*is_result)))
             }),
-            Origin::Call { .. } | Origin::Report { .. } | Origin::Declared { .. } => None,
+            Origin::Report { .. } | Origin::Declared { .. } => None,
         })
     }
 

@@ -1,4 +1,4 @@
-//! The history of an entity's commands. Earlier releases ignore its journals.
+//! The history of an entity's commands.
 
 use serde::{Deserialize, Serialize};
 
@@ -33,7 +33,7 @@ pub(crate) struct HistoryEntry {
     /// The name of the operator, the timer, the request or the activity's function.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) source: Option<String>,
-    /// The name that the entity has given to the activity. Earlier releases do not store this.
+    /// The name that the entity has given to the activity. Stored entries can lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) activity: Option<String>,
     /// The [name](super::ActivityStage::name) of the outcome that the command has received.

@@ -84,7 +84,7 @@ impl TryFrom<Cron> for Schedule {
         let Err(error) = cron.next_ms(0) else {
             return Ok(Self(cron));
         };
-        // The stored expression must be one that release 0.1.3 can run.
+        // The plain form is stored, so that the owner of a timer needs no conversion.
         let plain =
             with_plain_weekdays(&cron.expression).map(|expression| Cron { expression, ..cron });
         match plain {

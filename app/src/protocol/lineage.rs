@@ -4,8 +4,8 @@
 //! it sends several messages. Messages multiply without bound only if a flow forks again among its
 //! own descendants. All descendants of that second fork belong to a *loop*.
 //!
-//! The flow and the lineage are stored as the key of a message's record. Earlier releases write 0
-//! there, and keep any other value.
+//! The flow and the lineage are stored as the key of a message's record. The key is 0 in a
+//! record that was stored without them.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,20 +1,19 @@
 //! Everything that an app stores in its journals or sends to another node.
 //!
 //! `tests/released/FORMATS.md` lists the formats. Records are CBOR with named fields, so the
-//! names of fields and variants are fixed, and those of types are not. These quirks keep earlier
-//! releases working, and each has a test in `tests.rs`:
+//! names of fields and variants are fixed, and those of types are not. These quirks are part
+//! of the formats, and `tests.rs` has their tests:
 //!
-//! | Quirk | Reason |
+//! | Quirk | Detail |
 //! |---|---|
 //! | [`Request`] and [`names_in`] read CBOR by its prefixes | Decoding each one would be too slow. |
-//! | [`Origin::Pipelined`] is a variant, not a field | Release 0.1.2 must refuse it, not ignore it. |
-//! | A [`CallAttempt`] looks like a malformed call | Release 0.1.3 must refuse it, not ignore its ID. |
-//! | [`Refusal::interrupted`] is a failure with a fixed text | Earlier releases retry only known codes. |
-//! | A [`RangeError`] has a code and a fixed text | Earlier releases send and expect only that text. |
+//! | A [`CallAttempt`] has a fixed layout | It starts like the headers of a call with a key. |
+//! | [`Refusal::interrupted`] has no code of its own | It is a failure with a fixed text. |
+//! | A [`RangeError`] is a text | A code at its start decides its kind. |
 //! | [`QueueKind`] is a prefix of a journal's name | Journals, pauses and suspects store that name. |
-//! | A [`Note`] is a `tried` event of the ID 0 | Earlier releases refuse unknown events. |
+//! | A [`Note`] is a `tried` event of the ID 0 | A queued record has no spare field. |
 //! | A dead letter has its [`Sender`] in its reason | The event has no spare field. |
-//! | A schedule stores an undecodable command | Release 0.1.2 would run the real one only once. |
+//! | A schedule stores an undecodable command | The real one is in the field `schedule`. |
 //! | Internal timers have [overlong names](timer_names) | Handlers may use every shorter name. Level 3 stores [the parts](compact). |
 
 mod activity;

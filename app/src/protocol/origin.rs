@@ -14,8 +14,7 @@ pub(crate) enum Origin {
         /// Tells apart the uses of a key before and after its expiry: see [`key_window`].
         ///
         /// [`key_window`]: super::key_window
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        window: Option<u64>,
+        window: u64,
         /// The name of the operator who makes the call, for the entity's history.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         operator: Option<Box<str>>,
@@ -24,8 +23,7 @@ pub(crate) enum Origin {
         deadline_ms: Option<u64>,
     },
     Message(Sent),
-    /// A message that may run only after the one with this ID. Release 0.1.2 refuses this variant,
-    /// where it would ignore a new field.
+    /// A message that may run only after the one with this ID.
     Pipelined(Sent, u64),
     Timer {
         name: String,

@@ -113,7 +113,7 @@ impl Cause {
 }
 
 /// What decides the future of an outside call that has failed. It follows the numbers of a `tried`
-/// event, where earlier releases ignore it.
+/// event.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Retry {
@@ -127,20 +127,20 @@ pub(crate) struct Retry {
     pub(crate) interruptions: u32,
     /// The last error of an activity since its last progress.
     pub(crate) error: Option<String>,
-    /// Whether that error is a timeout of the attempt. Earlier releases do not store this.
+    /// Whether that error is a timeout of the attempt. Stored events can lack it.
     pub(crate) is_timeout: Option<bool>,
     /// Why it is reported as failing.
     pub(crate) stuck: Option<Box<str>>,
     /// Whether an operator has requested an extra attempt before the next one is due.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_extra_attempt: bool,
-    /// The Unix time of its first attempt or its last progress. Earlier releases do not store this.
+    /// The Unix time of its first attempt or its last progress. Stored events can lack it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) since_ms: Option<u64>,
 }
 
-/// The start of the error of an attempt that has timed out. Earlier releases recognize a timeout by
-/// this text, so it must not change.
+/// The start of the error of an attempt that has timed out. A stored [`Retry`] without
+/// `is_timeout` is recognized by this text, so it must not change.
 pub(crate) const NO_RESULT: &str = "no result within the";
 
 impl Retry {

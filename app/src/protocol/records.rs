@@ -14,7 +14,7 @@ pub(crate) const IDEMPOTENCY: &str = "idempotency";
 
 /// The event of `timers` that returns a timer. Its payload is that of a copied `queued` event.
 pub(crate) const RETURNED: &str = "timer-returned";
-/// The suffix makes release 0.1.2 refuse a backup with this journal, which is never deleted.
+/// The suffix gives a backup with this journal format level 2. The journal is never deleted.
 pub(crate) const LANES: &str = "timer-lanes@2";
 
 /// A message. The ordering key of its record is the receiver, as `type/key`.
@@ -61,7 +61,7 @@ pub(crate) struct TimerSet {
 }
 
 impl TimerSet {
-    /// Returns the command to run. A schedule keeps it where release 0.1.2 does not find it.
+    /// Returns the command to run. A schedule keeps it in a field of its own.
     pub(crate) fn command(&self) -> Bytes {
         self.schedule
             .as_ref()
@@ -112,7 +112,7 @@ pub(crate) struct Replied {
     /// The digest of the command.
     pub(crate) command: Bytes,
     pub(crate) reply: Bytes,
-    /// The [outline](mod@super::outline) of the command. Earlier releases wrote none.
+    /// The [outline](mod@super::outline) of the command. Stored records can lack it.
     #[serde(default, skip_serializing_if = "Bytes::is_empty")]
     pub(crate) outline: Bytes,
 }

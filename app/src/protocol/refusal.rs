@@ -19,7 +19,7 @@ pub(crate) struct Refusal {
     pub(crate) cause: String,
 }
 
-/// Earlier releases send and expect exactly this cause. No cause of a handler's own failure equals it.
+/// The protocol marks an interruption with this cause. No handler's own failure has it.
 const INTERRUPTED: &str = "a stop has interrupted the handler";
 const REJECTED: u16 = 0;
 const UNKNOWN_COMMAND: u16 = 1;
@@ -29,7 +29,7 @@ const FAILED: u16 = 4;
 const CANCELLED: u16 = 5;
 const UNREADABLE: u16 = 6;
 const LATE: u16 = 7;
-/// The codes of refusals that only a message or a timer gets. Earlier releases retry them too.
+/// The codes of refusals that only a message or a timer gets.
 const PAUSED: u16 = 100;
 const WAITING: u16 = 101;
 const QUARANTINED: u16 = 102;
@@ -79,7 +79,7 @@ impl Refusal {
         Self::new(FAILED, cause)
     }
 
-    /// A stop has cancelled the handler. Earlier releases treat this as its failure.
+    /// A stop has cancelled the handler.
     pub(crate) fn interrupted() -> Self {
         Self::failed(INTERRUPTED.into())
     }

@@ -39,7 +39,7 @@ const OTHER: &str = "#0 ";
 const UNKNOWN_SERVICE: &str = "#1 ";
 const STORE_CLOSED: &str = "#2 ";
 const UNAVAILABLE: &str = "#3 ";
-/// Earlier releases have no codes. They send and expect these texts, which therefore cannot change.
+/// The texts that follow two of these codes. Only the code decides the kind of an error.
 const UNKNOWN_SERVICE_TEXT: &str = "the owner's version does not have";
 const STORE_CLOSED_TEXT: &str = "the store is closed; nothing was written";
 
@@ -54,7 +54,7 @@ pub(crate) struct RangeError {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RangeErrorKind {
-    /// The owner runs a release without the service.
+    /// The owner runs a version of the program without the service, such as that of a read model.
     UnknownService,
     /// The store was closed during the call, usually because the range has moved.
     StoreClosed,
@@ -74,10 +74,6 @@ impl RangeError {
             Some((STORE_CLOSED, cause)) => (RangeErrorKind::StoreClosed, cause),
             Some((UNAVAILABLE, cause)) => (RangeErrorKind::Unavailable, cause),
             Some((_, cause)) => (RangeErrorKind::Other, cause),
-            None if reply.starts_with(UNKNOWN_SERVICE_TEXT) => {
-                (RangeErrorKind::UnknownService, &*reply)
-            }
-            None if reply.contains(STORE_CLOSED_TEXT) => (RangeErrorKind::StoreClosed, &*reply),
             None => (RangeErrorKind::Other, &*reply),
         };
         let cause = cause.to_owned();
@@ -106,7 +102,7 @@ impl RangeError {
         Self { range, cause, kind }
     }
 
-    /// Returns the reply to a call of a service that this release does not have.
+    /// Returns the reply to a call of a service that this program does not have.
     pub(crate) fn unknown_service(service: &str) -> String {
         format!("{UNKNOWN_SERVICE}{UNKNOWN_SERVICE_TEXT} {service:?}")
     }

@@ -1,10 +1,10 @@
 //! The senders of the records in an outbox.
 //!
-//! Such a record has no spare field, and earlier releases refuse an unknown event. So a [`Note`]
-//! follows the records in their transaction, as a `tried` event of the ID 0, which no record has.
-//! Earlier releases ignore that event. A dead letter has its sender at the start of its reason.
+//! Such a record has no spare field. So a [`Note`] follows the records in their transaction, as a
+//! `tried` event of the ID 0, which no record has. A dead letter has its sender at the start of its
+//! reason.
 //!
-//! No delivery depends on its sender. It is unknown if an earlier release has written the record.
+//! No delivery depends on its sender. It is unknown if the record was stored without a note.
 
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::cbor;
@@ -83,7 +83,7 @@ impl Note {
     }
 }
 
-/// The ordering key of an outbox's record is its sender, also in earlier releases.
+/// The ordering key of an outbox's record is its sender, even if the record has no note.
 pub(crate) fn sender_name(sender: Option<&Sender>, order: &str) -> Option<String> {
     let ordered = || (!order.is_empty()).then(|| name_of(order));
     sender.map(|sender| sender.from.clone()).or_else(ordered)

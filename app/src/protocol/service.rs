@@ -1,6 +1,6 @@
 //! The services that the owner of a range runs for any node, and their requests and replies.
 //!
-//! A request with several parts is a tuple, because earlier releases read it as a CBOR array.
+//! A request with several parts is a tuple, which is sent as a CBOR array.
 
 use std::time::Duration;
 
@@ -15,8 +15,6 @@ pub(crate) const REPLIES: &str = "deliveries/replies";
 pub(crate) const RENEW: &str = "activities/renew";
 pub(crate) const IS_PENDING: &str = "activities/pending";
 pub(crate) const SLOTS: &str = "activities/slots";
-pub(crate) const OPERATE: &str = "deliveries/operate";
-/// Like [`OPERATE`], with the name of the operator. Release 0.1.5 does not have it.
 pub(crate) const OPERATE_BY: &str = "deliveries/operate-by";
 pub(crate) const INTERRUPT: &str = "deliveries/interrupt";
 pub(crate) const ACTIVITIES: &str = "activities/list";

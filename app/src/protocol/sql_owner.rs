@@ -51,7 +51,7 @@ pub(crate) enum Claim {
     Held {
         token: String,
     },
-    /// Range 0 runs a release without owners, or without this object.
+    /// The owner of range 0 runs a version of the program without this object.
     Unchecked,
     Refused {
         cause: String,

@@ -1,4 +1,4 @@
-//! The formats and their quirks, as earlier releases read and write them.
+//! The stored and transmitted formats, and their quirks.
 
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
     let call_until = |key: &str, deadline_ms: u64| {
         terms(Some(Origin::Call {
             key: key.into(),
-            window: Some(1),
+            window: 1,
             operator: None,
             deadline_ms: Some(deadline_ms << 40),
         }))
@@ -54,7 +54,7 @@ fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
 }
 
 #[test]
-fn release_0_1_3_schedules_a_call_with_an_id_and_then_refuses_it() {
+fn call_with_an_id_keeps_its_fixed_layout() {
     let id = CallId {
         caller: 7,
         number: 9,
@@ -72,31 +72,12 @@ fn release_0_1_3_schedules_a_call_with_an_id_and_then_refuses_it() {
         reply: Reply::from_fn(drop),
         has_joined: false,
     };
+    let expected = b"\xa1\x66origin\xa1\x64Call\x51\0\0\0\0\0\0\0\x07\0\0\0\0\0\0\0\x09\
+                     \x01\x01\0\0\x01\0\0\0\0\0";
+    assert_eq!(request.headers[..], *expected);
     assert_eq!(CallAttempt::of_headers(&request.headers), Some(attempt));
     assert!(!request.is_delivery());
     assert!(cbor::decode::<Headers<Origin>>(&request.headers).is_err());
-}
-
-#[test]
-fn earlier_releases_exchange_calls_without_their_deadlines() {
-    #[derive(Debug, PartialEq, Deserialize)]
-    enum Released {
-        Call { key: String },
-    }
-    let keyed = encode_headers(&Origin::Call {
-        key: "k".into(),
-        window: Some(1),
-        operator: None,
-        deadline_ms: Some(1 << 40),
-    });
-    let read = cbor::decode::<Headers<Released>>(&keyed).unwrap();
-    assert_eq!(read.origin, Some(Released::Call { key: "k".into() }));
-
-    let released = [b"\xa1\x66origin\xa1\x64Call\x51", &[7; 16][..], &[1]].concat();
-    let mut attempt = CallAttempt::of_headers(&released).unwrap();
-    assert!(attempt.supersedes && !attempt.is_single && attempt.deadline_ms.is_none());
-    attempt.deadline_ms = Some(1 << 40);
-    assert!(attempt.headers().starts_with(&released));
 }
 
 #[test]
@@ -126,21 +107,9 @@ fn expired_key_is_never_in_the_window_of_its_first_use() {
 }
 
 #[test]
-fn release_0_1_2_reads_a_message_and_refuses_a_pipelined_one() {
-    #[derive(Debug, PartialEq, Deserialize)]
-    enum Released {
-        Message { from: u16, id: u64 },
-    }
-    let read = |origin| cbor::decode::<Headers<Released>>(&encode_headers(&origin));
-    let message = read(Origin::Message(Sent::default())).unwrap();
-    assert_eq!(message.origin, Some(Released::Message { from: 0, id: 0 }));
-    assert!(read(Origin::Pipelined(Sent::default(), 1)).is_err());
-}
-
-#[test]
-fn release_0_1_2_keeps_a_schedule_and_reports_why_it_cannot_run() {
+fn schedule_stores_an_undecodable_command() {
     #[derive(Deserialize)]
-    struct Released {
+    struct Stored {
         command: Bytes,
     }
     #[derive(Debug, Deserialize)]
@@ -158,7 +127,7 @@ fn release_0_1_2_keeps_a_schedule_and_reports_why_it_cannot_run() {
     };
     cbor::decode::<Command>(&timer.command).unwrap();
     let queued = timer.queued("t/1".into(), "n".into(), false, 0, true);
-    let Released { command } = cbor::decode(envelope(&queued).unwrap().payload).unwrap();
+    let Stored { command } = cbor::decode(envelope(&queued).unwrap().payload).unwrap();
     let error = cbor::decode::<Command>(&command).unwrap_err().to_string();
     assert!(error.contains("a schedule needs release 0.1.3"), "{error}");
 }
@@ -276,22 +245,6 @@ fn refusals_keep_their_codes() {
 }
 
 #[test]
-fn range_errors_of_release_0_1_3_have_their_kinds() {
-    let unknown = r#"the owner's version does not have "x""#;
-    assert!(RangeError::unknown_service("x").ends_with(unknown));
-    for (text, kind) in [
-        (unknown, RangeErrorKind::UnknownService),
-        (
-            "the store is closed; nothing was written",
-            RangeErrorKind::StoreClosed,
-        ),
-        ("the disk is full", RangeErrorKind::Other),
-    ] {
-        assert!(kind.matches(&RangeError::new(Range(7), text.into()).into()));
-    }
-}
-
-#[test]
 fn kind_of_a_range_error_does_not_depend_on_its_text() {
     let closed = "the store is closed; nothing was written";
     let read = |reply| Failure::from(RangeError::new(Range(7), reply));
@@ -304,7 +257,7 @@ fn kind_of_a_range_error_does_not_depend_on_its_text() {
         RangeError::failed(&AppendError::Closed.into(), false),
         RangeError::failed(&Failure::msg("other"), true),
     ] {
-        assert!(reply.contains(closed), "earlier releases need this text");
+        assert!(reply.starts_with(&format!("#2 {closed}")), "{reply}");
         assert!(RangeErrorKind::StoreClosed.matches(&read(reply)));
     }
     assert!(RangeErrorKind::UnknownService.matches(&read(RangeError::unknown_service("x"))));

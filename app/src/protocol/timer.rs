@@ -16,8 +16,8 @@ use crate::base::DELAY_MAX;
 /// A clock that goes back by more than this was wrong, and schedules start again from its new time.
 pub(crate) const CORRECTION_MS: u64 = 3 * 3600 * 1000;
 
-/// The stored command of a schedule's timer: a CBOR map that lacks its value. Release 0.1.2 would
-/// run the real command once and drop the schedule. It retries this one, and reports its text.
+/// The stored command of a schedule's timer: a CBOR map that lacks its value. These bytes are part
+/// of the stored format, and keep a program without schedules from firing the timer only once.
 const UNDECODABLE: Bytes = Bytes::from_static(b"\xa1\x78\x1ea schedule needs release 0.1.3");
 
 #[derive(Clone, Default)]
@@ -58,8 +58,7 @@ impl Timer {
         let is_due = self.delay.is_zero() && self.period.is_none();
         let delay_ms = millis(self.delay) + u64::from(!is_due);
 
-        // Release 0.1.2 would run a schedule's command once and drop the schedule. It finds an
-        // undecodable command in its place, and keeps retrying.
+        // A schedule has the real command, and the timer has an undecodable one in its place.
         let schedule = self.cron.map(|cron| Recurring {
             cron: *cron,
             set_ms: now_ms,

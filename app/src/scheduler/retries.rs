@@ -187,7 +187,7 @@ impl Pending {
         ids.filter_map(|id| self.tried_event(id, now)).collect()
     }
 
-    /// Applies the rest of a `tried` event of an earlier owner. Release 0.1.3 writes none.
+    /// Applies the rest of a `tried` event of an earlier owner. A stored event can lack it.
     pub(super) fn inherit_retry(&mut self, id: u64, rest: &[u8], now: Now) {
         if !self.is_loaded()
             && self.records.contains(id)

@@ -21,7 +21,7 @@ const GROWTH: usize = 4;
 /// Rounds are sized to take at most this long, or a quarter of the timeout. Otherwise they would
 /// expire in the queue of a slow receiver, and delay the messages of other ranges.
 const DURATION_MAX: Duration = Duration::from_millis(500);
-/// This many rounds do not grow after the receiver has declined a message, as release 0.1.2 does.
+/// This many rounds do not grow after the receiver has declined a message.
 const STEADY_ROUNDS: u8 = 16;
 
 #[derive(Default)]

@@ -1,7 +1,7 @@
 //! [`Holds`]: everything that keeps work of one range from running.
 //!
 //! It is the state of the range's journal `holds`, so it moves with the range and is part of a
-//! backup. A range that has never held anything has no such journal. Earlier releases ignore it.
+//! backup. A range that has never held anything has no such journal.
 //!
 //! Lock order: a scheduler, and then the holds.
 

@@ -146,7 +146,7 @@ impl Recorder {
 
         // A reply that this release cannot decode is refused, so its message waits for a release
         // that can. A single reply is decoded with its command, but an item would first be stored,
-        // so it is checked here. `then` is the awaiting command, which earlier releases omit.
+        // so it is checked here. `then` is the awaiting command, which a stored request can lack.
         let is_checked_item = matches!(to.part, Part::Item { .. }) && to.then.is_some();
         if is_checked_item {
             answer.check(decoders)?;

@@ -387,7 +387,7 @@ impl Recorder {
         }
 
         // A queued record has no field for its sender, so a note follows the records of each
-        // outbox. The note is a `TRIED` event for an unused ID, which earlier releases ignore.
+        // outbox. The note is a `TRIED` event for an unused ID.
         for (outbox, tags) in tags_to_note {
             let from = name_of(entity);
             // The marks of the records cover their note.

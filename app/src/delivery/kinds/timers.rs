@@ -147,7 +147,8 @@ fn request(attempt: &Attempt) -> Result<EntityRequest, CodecError> {
     })
 }
 
-/// Returns whether this is a schedule of an earlier release, whose entity cannot remove it.
+/// Returns whether this is a schedule that the app has declared before, and whose
+/// entity cannot remove it.
 fn is_orphaned(shared: &Shared, EntityRequest { entity, origin, .. }: &EntityRequest) -> bool {
     let is_of_app = matches!(origin, Origin::Tick(tick) if declared_name(&tick.name).is_some());
     let is_orphaned = is_of_app && !has_type_of(shared, entity);

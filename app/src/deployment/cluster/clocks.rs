@@ -90,7 +90,7 @@ impl Clocks {
         }
     }
 
-    /// Returns `None` if the peer is unreachable, which sharding reports, or runs an older release.
+    /// Returns `None` if the peer is unreachable, which sharding reports, or runs no app.
     async fn measure(&self, peer: &NodeId) -> Option<(String, f64)> {
         let started = Instant::now();
         let sent = wall_clock();

@@ -179,7 +179,7 @@ impl DatabaseAccess {
         is_shut_out || replies.contains(&Some(true))
     }
 
-    /// Returns `None` if the peer is unreachable, or runs an earlier release.
+    /// Returns `None` if the peer is unreachable, or runs no app.
     async fn ask(&self, peer: &NodeId) -> Option<bool> {
         let server = self.peers.node.remote(peer, &self.name);
         let reply = server.ask(CheckDatabase).timeout(PEER_TIMEOUT).await;

@@ -14,8 +14,7 @@
 //! A quick function skips the second timer: its attempt fires the first one with the result, and
 //! sends a report only if that fails.
 //!
-//! Release 0.1.2 ignores the queue, but fires and deletes the timer. A record without its timer
-//! does not run.
+//! A record without its timer does not run.
 
 mod broadcaster;
 mod bulk;

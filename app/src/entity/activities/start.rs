@@ -200,7 +200,7 @@ impl Start {
         };
         let timer_name = activity_timer.to_string();
 
-        // Earlier releases cannot read the compact record, so the format level decides.
+        // The compact record belongs to format level 3.
         let queued = if shared.formats.is_compact() {
             Started::compact(&self.entity, activity_timer, &input, now_ms())
         } else {

@@ -11,8 +11,8 @@ use crate::base::Range;
 use crate::delivery::listing::complete_listing;
 use crate::deployment::Wiring;
 use crate::node::Shared;
+use crate::protocol::ACTIVITIES;
 use crate::protocol::inspection::{Listed, Listing, Stage, abbreviated};
-use crate::protocol::{ACTIVITIES, RangeErrorKind};
 use crate::tables::{Queue, RangeState, serve_range};
 
 const LINES_MAX: usize = 100;
@@ -76,12 +76,8 @@ async fn of_range(state: &RangeState, queue: &Queue) -> Result<Listing, Failure>
     Ok(Listing { total, listed })
 }
 
-/// Returns the number of activities and their lines, and the errors of ranges. Returns `None` while
-/// a node runs release 0.1.3, which lists only failing activities.
-pub(super) async fn list(
-    shared: &Shared,
-    queue: &str,
-) -> Option<((usize, Vec<String>), Vec<Failure>)> {
+/// Returns the number of activities and their lines, and the errors of ranges.
+pub(super) async fn list(shared: &Shared, queue: &str) -> ((usize, Vec<String>), Vec<Failure>) {
     let ask = |range| shared.call_range_within::<Listing>(range, ACTIVITIES, &queue, TIMEOUT);
     let mut all = Listing::default();
     let mut errors = Vec::new();
@@ -91,19 +87,13 @@ pub(super) async fn list(
                 all.total += listing.total;
                 all.listed.extend(listing.listed);
             }
-            Err(error) if RangeErrorKind::UnknownService.matches(&error) => return None,
             Err(error) => errors.push(error),
         }
     }
     all.listed
         .sort_by_key(|listed| (listed.stage != Stage::Failing, listed.at));
-    Some((
-        (
-            all.total,
-            all.listed.iter().take(LINES_MAX).map(line).collect(),
-        ),
-        errors,
-    ))
+    let lines = all.listed.iter().take(LINES_MAX).map(line).collect();
+    ((all.total, lines), errors)
 }
 
 /// Formats an activity as one line of the list.
@@ -134,7 +124,6 @@ fn line(activity: &Listed) -> String {
         facts.push(format!("content: {}", abbreviated(content, CONTENT_BYTES)));
     }
 
-    // These come last, so that the start of a line is the same in every release.
     if let Some(left) = activity.attempts_left {
         facts.push(format!("attempts left: {left}"));
     }

@@ -20,8 +20,8 @@ use crate::entity::Functions;
 use crate::node::Shared;
 use crate::protocol::inspection::{abbreviated, content};
 use crate::protocol::{
-    ENTITIES, Envelope, Handling, Note, OPERATE, OPERATE_BY, QueueKind, QueueOperation,
-    RangeErrorKind, Sender, name_of, sender_name,
+    ENTITIES, Envelope, Handling, Note, OPERATE_BY, QueueKind, QueueOperation, Sender, name_of,
+    sender_name,
 };
 use crate::supervision::hung_after;
 use crate::tables::{Messaging, Queue, RangeState, append, serve_range};
@@ -61,9 +61,6 @@ pub(super) fn install(wiring: &mut Wiring) {
     });
 
     serve_range(wiring, OPERATE_BY, operate);
-    serve_range(wiring, OPERATE, |shared, state, (name, operation)| {
-        operate(shared, state, (name, operation, "unknown".into()))
-    });
 }
 
 async fn operate(
@@ -162,19 +159,7 @@ impl QueueActions {
         };
         let shared = &self.shared;
         let request = &(&self.name, &operation, by);
-        let request_without_operator = &(&self.name, &operation);
-        let ask = |range| async move {
-            let asking = shared.call_range_within::<Found>(range, OPERATE_BY, request, timeout);
-            match asking.await {
-                // The owner runs release 0.1.5 or an earlier one, which takes no operator.
-                Err(error) if RangeErrorKind::UnknownService.matches(&error) => {
-                    shared
-                        .call_range_within(range, OPERATE, request_without_operator, timeout)
-                        .await
-                }
-                response => response,
-            }
-        };
+        let ask = |range| shared.call_range_within::<Found>(range, OPERATE_BY, request, timeout);
 
         let mut found = Found::default();
         let mut errors = Vec::new();
@@ -200,9 +185,8 @@ impl QueueActions {
     }
 
     async fn list(self) -> Result<String, Failure> {
-        let ((total, mut lines), missing) = if QueueKind::Activity.has(&self.name)
-            && let Some((found, errors)) = activities::list(&self.shared, &self.name).await
-        {
+        let ((total, mut lines), missing) = if QueueKind::Activity.has(&self.name) {
+            let (found, errors) = activities::list(&self.shared, &self.name).await;
             (found, incomplete(&errors))
         } else {
             self.ask(QueueOperation::List, "").await

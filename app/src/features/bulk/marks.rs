@@ -12,13 +12,7 @@ use treewarden_runtime::Failure;
 
 use crate::base::Range;
 use crate::node::{RangeServices, Shared};
-use crate::protocol::{AFTER_MARK, Horizon, MARK, Mark, RangeErrorKind};
-
-/// The mark of a store whose owner runs a release without marks.
-const NO_MARK: Mark = Mark {
-    history: 0,
-    end: u64::MAX,
-};
+use crate::protocol::{AFTER_MARK, Horizon, MARK, Mark};
 
 /// The keys whose entities are newer than a mark, or `None` if the mark is no longer valid.
 type Newer = Result<Option<Vec<String>>, Failure>;
@@ -58,8 +52,7 @@ impl Marks {
         for (home, &mark) in layout.homes().zip(&self.checked) {
             let own = keys.iter().zip(&homes).filter(|(_, of)| **of == home);
             let own: Vec<&String> = own.map(|(key, _)| key).collect();
-            // An owner whose release has no marks gets `NO_MARK`, and all of its keys are kept.
-            if !own.is_empty() && mark.end != NO_MARK.end {
+            if !own.is_empty() {
                 asks.push(ask_owner(shared, home, (mark, entity_type, own)));
             }
         }
@@ -102,17 +95,11 @@ impl Marks {
 }
 
 async fn current_mark(shared: &Shared, home: Range) -> Result<Mark, Failure> {
-    match shared.query_range(home, MARK, &()).await {
-        Err(error) if RangeErrorKind::UnknownService.matches(&error) => Ok(NO_MARK),
-        mark => mark,
-    }
+    shared.query_range(home, MARK, &()).await
 }
 
 async fn ask_owner(shared: &Shared, home: Range, ask: (Mark, &str, Vec<&String>)) -> Newer {
-    match shared.query_range(home, AFTER_MARK, &ask).await {
-        Err(error) if RangeErrorKind::UnknownService.matches(&error) => Ok(None),
-        newer => newer,
-    }
+    shared.query_range(home, AFTER_MARK, &ask).await
 }
 
 fn history_of(store: &Store) -> u64 {

@@ -87,7 +87,7 @@ impl Inbox {
         let script =
             format!("SELECT pg_advisory_xact_lock({REGISTER_LOCK}); SAVEPOINT script; {script}");
 
-        // The objects of an earlier release keep working for a role that cannot change them.
+        // Outdated objects keep working for a role that cannot change them.
         let denied = match transaction.batch_execute(&script).await {
             Err(error) if error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE) => {
                 transaction.batch_execute("ROLLBACK TO script").await?;

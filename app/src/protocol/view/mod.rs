@@ -36,7 +36,7 @@ pub(crate) struct Checkpoint {
     pub(crate) cursor: String,
     /// Whether the build has finished.
     pub(crate) is_built: bool,
-    /// The indexes that agree with the rows. Release 0.1.2 drops this field when it writes. It
-    /// updates no index, and leaves an empty state in place of a removed row.
+    /// The indexes that agree with the rows. A checkpoint that release 0.1.2 has stored lacks this
+    /// field. Its view has no current index, and an empty state in place of each removed row.
     pub(crate) indexes: Option<Vec<String>>,
 }

@@ -51,7 +51,7 @@ pub(crate) struct Mover<'a> {
     shared: &'a Shared,
     state: &'a RangeState,
     is_loaded: bool,
-    /// Whether release 0.1.2 is known to refuse the store.
+    /// Whether the store is known to record a format level that has timers on disk.
     is_marked: bool,
     /// Whether the format level allows evictions.
     pub(crate) may_evict: bool,

@@ -6,7 +6,7 @@
 //! The digests of each 256 consecutive keys become a [`Block`] in the journal `key-digests`. A
 //! [`Filter`] follows that journal from the first lookup on, so a new key needs no read.
 //!
-//! - Blocks are derived data. Release 0.1.2 ignores them, and may add and expire keys in between.
+//! - Blocks are derived data. Stored keys can lack their blocks, and blocks can outlast their keys.
 //! - A key leaves the table only after its block is durable, and a lookup tries the table first.
 //! - The blocks have no gap, except for keys that the journal no longer has.
 //! - An unreadable block is computed from its keys whenever it is needed, until the worker has
@@ -632,7 +632,7 @@ mod tests {
                 match random.below(8) {
                     0 => index = open(&store, "$a").await,
                     1 => {
-                        // Release 0.1.2 knows only the journal of the keys.
+                        // In data of release 0.1.2, keys have expired without their blocks.
                         journal.delete_to(expired).await.unwrap();
                         index = open(&store, "$a").await;
                     }

@@ -61,7 +61,7 @@ async fn neither_a_stranger_nor_a_copy_takes_the_target() {
     let builder = TestClusterBuilder::new(1).configure(move |config| config.backup_dir(&dir));
     let mut production = production(&server, builder).await;
 
-    // Release 0.1.5 leaves no record of the owner.
+    // Objects that release 0.1.5 has created have no record of their owner.
     production.stop(0).await;
     server.sql(
         "DELETE FROM treewarden.inbox_lane WHERE lane < 0;
@@ -278,7 +278,7 @@ async fn truncated_records_free_nothing_for_a_refused_service() {
 }
 
 #[tokio::test]
-async fn inbox_that_an_earlier_release_polls_is_not_taken() {
+async fn vacant_inbox_that_another_service_polls_is_not_taken() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -286,16 +286,16 @@ async fn inbox_that_an_earlier_release_polls_is_not_taken() {
     server.sql("DELETE FROM treewarden.inbox_lane WHERE lane < 0");
     server.sql(&push("1", 0..1));
 
-    // Release 0.1.5 has no receipts yet, so only the start of its poll shows it.
-    let earlier = connect(&server.url()).await;
+    // The other service has no record and no receipts, so only the start of its poll shows it.
+    let other = connect(&server.url()).await;
     let poll = r#"SELECT (SELECT count(*) FROM (SELECT FROM "treewarden".inbox_dead) AS dead),
         pg_sleep(0.2)"#;
-    let polling = tokio::spawn(async move { while earlier.batch_execute(poll).await.is_ok() {} });
+    let polling = tokio::spawn(async move { while other.batch_execute(poll).await.is_ok() {} });
     let app = start(&server).await;
     until_reported(app.system(0), REFUSAL).await;
     assert_eq!(server.sql(PENDING), "1");
 
-    // An upgrade ends the polls.
+    // The other service stops.
     polling.abort();
     expect(app.node(0), 1, 0..1).await;
 }

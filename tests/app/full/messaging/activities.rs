@@ -420,7 +420,7 @@ fn paused_activities_keep_their_total_timeouts_or_are_discarded() {
         sleep(90 * SECOND).await;
         crash(&mut app).await;
         sleep(90 * SECOND).await;
-        // Release 0.1.2 also leaves a letter without its timer when it deletes an entity.
+        // This leaves a record without its timer, which stored data can also have.
         operate(&app, "timers", "discard", "pending:entities/probes/orphan")
             .await
             .unwrap();

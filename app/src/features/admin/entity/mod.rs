@@ -23,7 +23,7 @@ use super::{Admin, AdminError};
 use crate::base::Range;
 use crate::deployment::Wiring;
 use crate::protocol::inspection::{Listing, Owned, Query};
-use crate::protocol::{ADDRESS_BYTES_MAX, INCOMING, OWNED, RangeErrorKind};
+use crate::protocol::{ADDRESS_BYTES_MAX, INCOMING, OWNED};
 use crate::supervision::requests_of;
 
 /// How long the owner of a range has to respond.
@@ -104,10 +104,7 @@ impl Reporter {
 
         // An unreachable owner becomes a gap, because the rest of the report is still useful.
         let mut owned = owned.unwrap_or_else(|error| Owned {
-            gaps: vec![format!(
-                "its owner ({owner}) did not answer: {}",
-                cause(&error)
-            )],
+            gaps: vec![format!("its owner ({owner}) did not answer: {error:#}")],
             ..Owned::default()
         });
 
@@ -158,9 +155,8 @@ impl Reporter {
         }
         let gaps = failed.iter().map(|(owner, (count, error))| {
             format!(
-                "{} on {owner} did not list their messages to it: {}",
-                counted(*count, "range", "ranges"),
-                cause(error)
+                "{} on {owner} did not list their messages to it: {error:#}",
+                counted(*count, "range", "ranges")
             )
         });
         (incoming, gaps.collect())
@@ -182,13 +178,5 @@ async fn key(admin: &Admin, entity_type: &str, input: String) -> Result<String, 
                 .unwrap_or(input))
         }
         Ok(key) => Ok(key?),
-    }
-}
-
-fn cause(error: &Failure) -> String {
-    if RangeErrorKind::UnknownService.matches(error) {
-        "the node runs an earlier release; use the actions events and list there".into()
-    } else {
-        format!("{error:#}")
     }
 }

@@ -3,7 +3,7 @@
 //! A batch locks its own row before it touches the user's tables, and a reset locks all rows of the
 //! read model. So a reset waits for running batches, and later batches see its new *generation*.
 //!
-//! Rows whose names start with `$` are *notes*, such as the owner. Release 0.1.5 ignores them.
+//! Rows whose names start with `$` are *notes*, such as the owner.
 //!
 //! No statement is prepared outside a transaction, because a pooler could execute it on another
 //! connection.

@@ -102,7 +102,7 @@ pub trait PostgresReadModel: Send + Sync + 'static {
         std::future::ready(Err(Failure::msg(error)))
     }
 
-    /// Like [`delete`](Self::delete), for an entity of an earlier release whose key no longer parses.
+    /// Like [`delete`](Self::delete), for an entity whose stored key no longer parses.
     ///
     /// The default logs a warning with the key's text, and leaves the rows until the next rebuild.
     fn delete_unparsed(

@@ -57,7 +57,7 @@ pub(crate) trait Owned: Send + Sync {
     fn prepare(&self) -> Work<'_, OwnerRow, Failure>;
 
     /// Returns whether the object has progress that the store of range 0 has not made. This
-    /// protects an owner whose release leaves no record.
+    /// protects an owner whose record is lost, or whose object was stored without one.
     fn has_other_history<'a>(&'a self, store: &'a Store) -> Work<'a, bool, Failure>;
 }
 
@@ -181,6 +181,7 @@ impl Ownership {
             match self.shared.query_range(Range(0), &self.name, &()).await {
                 Ok(Claim::Refused { cause }) => return Err(Failure::msg(cause)),
                 Ok(held @ Claim::Held { .. }) => *self.claim.locked() = held,
+                // During a deploy that adds the object, the owner of range 0 may not have it yet.
                 Err(error) if RangeErrorKind::UnknownService.matches(&error) => {
                     *self.claim.locked() = Claim::Unchecked;
                     break;
@@ -372,7 +373,7 @@ impl ClaimDriver {
         let now = Instant::now();
         let mut rival = self.claimant.observe(others, now);
 
-        // An owner whose release writes no record shows only in the progress of the object.
+        // An owner without a record shows only in the progress of the object.
         if owner.is_vacant() && self.object.has_other_history(&self.store).await? {
             rival = Rival::Present;
         }

@@ -184,8 +184,8 @@ impl Journals {
 
     /// Adds all rows to these indexes, and deletes the journals that have no current row.
     ///
-    /// A journal has no current row if its state is empty, which release 0.1.2 leaves in place of a
-    /// removed row, or if its row has another generation. The caller saves the checkpoint
+    /// A journal has no current row if its state is empty, which release 0.1.2 has stored in place
+    /// of a removed row, or if its row has another generation. The caller saves the checkpoint
     /// afterwards, so an interrupted pass is repeated.
     pub(super) async fn fill(&self, generation: u64, new: &[Definition]) -> Result<(), Failure> {
         let mut transaction = self.store.transaction();

@@ -33,7 +33,7 @@ use super::{Followee, ReadModels, parse_key};
 use crate::base::{AppError, Range, ReadModelError, add_check};
 use crate::deployment::Wiring;
 use crate::entity::{DurableEntity, IndexCheck, IntoKey};
-use crate::protocol::{Definition, RangeErrorKind, RowData, RowId, Span};
+use crate::protocol::{Definition, RowData, RowId, Span};
 
 const PAGE_MAX: usize = 1000;
 
@@ -292,10 +292,8 @@ fn bad_row<'a>(
             Ok(false) => {
                 ReadModelError::BadRow(format!("failed to read {}: {cause:#}", view.name()))
             }
-            Err(error) if !RangeErrorKind::UnknownService.matches(&error) => {
-                view.unavailable("query", &error)
-            }
-            _ => view.unavailable(
+            Err(error) => view.unavailable("query", &error),
+            Ok(true) => view.unavailable(
                 "query",
                 &Failure::msg(
                     "another release has some of its rows, until the rollout has finished",
