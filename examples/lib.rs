@@ -8,7 +8,4 @@ pub mod embed;
 pub mod transfers;
 
 // The order service is a separate crate, so that it builds without the cluster.
-pub use order_service::{self as service, web};
-
-// The word count is as large as all other examples together, so it is a separate crate.
-pub use treewarden_wordcount::{self as wordcount, netns};
+pub use order_service::web;

@@ -7,5 +7,4 @@ pub mod samples;
 pub mod voters;
 
 pub use treewarden_test_simulators::{fuzzing, sim, supervision};
-pub use treewarden_test_support::run as processes;
-pub use treewarden_wordcount::netns;
+pub use treewarden_test_support::netns;

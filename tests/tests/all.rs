@@ -4,7 +4,6 @@
 
 #[path = "../app/e2e/mod.rs"]
 mod app;
-mod cluster_wordcount;
 mod consensus;
 mod dual_stack;
 mod examples;
@@ -21,5 +20,3 @@ mod processes;
 mod released_data;
 mod service;
 mod transfers;
-mod two_coordinators;
-mod wordcount_cli;

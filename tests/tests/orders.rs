@@ -384,7 +384,7 @@ fn books_balance_on_a_cluster_despite_kills_and_range_moves() {
 fn counter_example_keeps_counting_after_a_restart() {
     let on_postgres = Server::shared().map(|server| Some((server, "counter_example")));
     for database in [None].into_iter().chain(on_postgres) {
-        let mut counter = Deployment::single(&built("examples/counter"), database);
+        let mut counter = Deployment::single(&built("counter_node"), database);
         let client = counter.client();
         let add = || client.send("POST", "/counters/alice", &Value::Null);
         assert_eq!(add(), (200, json!(1)));

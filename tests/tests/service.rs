@@ -36,7 +36,7 @@ impl Shop {
     fn open() -> Shop {
         // There is no load balancer, so the shutdown needs no notice period.
         let settings = ["SHOP__NOTICE=0s", "SHOP__BANK_TAKES=5ms"];
-        let program = built("examples/service");
+        let program = built("order_server");
         let service = [&*program, "127.0.0.1:0"];
         let mut run = Run::start("env", settings.iter().chain(&service));
         let line = run.line_with("serving on http://");
@@ -277,7 +277,7 @@ fn shop_is_degraded_but_ready_while_the_bank_is_down() {
 
 #[test]
 fn an_address_that_cannot_be_listened_on_is_an_error_in_one_line() {
-    let output = Run::start(&built("examples/service"), ["nowhere"]).finish();
+    let output = Run::start(&built("order_server"), ["nowhere"]).finish();
     let errors = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{errors}");
     assert!(

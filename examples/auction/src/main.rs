@@ -2,7 +2,7 @@
 //! seller's page.
 //!
 //! Run `cargo run -p auction`, and open <http://127.0.0.1:8080> in two windows. To run it on
-//! PostgreSQL or under `treewarden dev`, build it with `-p treewarden-examples --example auction`.
+//! PostgreSQL or under `treewarden dev`, build it with `--features treewarden/app`.
 //! Start reading at `market.rs`. It has no authentication.
 
 mod appraisal;

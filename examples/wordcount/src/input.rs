@@ -1,248 +1,80 @@
-//! Selection of the input files, by [`Input::find`].
-//!
-//! Directories are read recursively, with entries sorted by name. Within a directory, only regular
-//! files are counted. Symbolic links, sockets, pipes, devices and hidden entries (whose names start
-//! with a dot) are skipped.
-//!
-//! A path that the user names is included even if it is hidden. Naming a symbolic link, or anything
-//! else that is not a file or directory, is an error. A file that is named twice is counted twice.
+//! Finds the files, and cuts them into chunks that end between two words.
 
-use std::{
-    fmt, fs, io,
-    os::unix::ffi::OsStrExt,
-    path::{Path, PathBuf},
-};
+use std::fs::{self, File};
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::{Path, PathBuf};
+use std::{mem, thread};
 
-/// The files to count.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Input {
-    /// The files, in the order in which they are read.
-    pub files: Vec<PathBuf>,
-    /// The sum of their lengths when they were found, in bytes.
-    pub bytes: u64,
-}
+use bytes::Bytes;
+use tokio::sync::mpsc;
 
-impl Input {
-    /// Finds the files below `paths`.
-    ///
-    /// # Errors
-    ///
-    /// Fails on the first path that is missing, unreadable, or neither a file nor a directory. Also
-    /// fails if no file is found.
-    pub fn find(paths: &[PathBuf]) -> Result<Self, InputError> {
-        let mut input = Self::default();
-        for path in paths {
-            input.take_named(path)?;
-        }
-        if input.files.is_empty() {
-            return Err(InputError::NoFiles {
-                paths: paths.to_vec(),
-            });
-        }
-        Ok(input)
-    }
+use crate::worker::is_space;
 
-    /// Returns the default input: the sources and documents of the repository at `root`, excluding
-    /// hidden entries and build output.
-    ///
-    /// # Errors
-    ///
-    /// If `root` cannot be listed.
-    pub fn repository(root: &Path) -> Result<Vec<PathBuf>, InputError> {
-        let mut paths = list(root)?;
-        paths.retain(|path| {
-            !is_hidden(path)
-                && path.file_name().is_some_and(|name| name != "target")
-                && fs::symlink_metadata(path)
-                    .is_ok_and(|metadata| metadata.is_file() || metadata.is_dir())
-        });
-        Ok(paths)
-    }
+/// The size of a chunk, without the rest of its last word.
+pub(crate) const CHUNK_BYTES: usize = 256 * 1024;
 
-    fn take_named(&mut self, path: &Path) -> Result<(), InputError> {
-        let metadata = fs::symlink_metadata(path).map_err(unreadable(path))?;
-        if metadata.is_dir() {
-            self.take_folder(path)
-        } else if metadata.is_file() {
-            self.take_file(path.to_path_buf(), metadata.len())
-        } else {
-            Err(InputError::NeitherFileNorFolder {
-                path: path.to_path_buf(),
-                is_link: metadata.is_symlink(),
-            })
-        }
-    }
-
-    fn take_folder(&mut self, folder: &Path) -> Result<(), InputError> {
-        for path in list(folder)? {
-            if is_hidden(&path) {
-                continue;
+/// Returns the size of the input, or fails before any work if a file cannot be read.
+pub(crate) fn check(paths: &[PathBuf]) -> io::Result<u64> {
+    let mut size = 0;
+    for path in paths {
+        walk(path, &mut |file| {
+            // A named pipe must be opened only once.
+            if file.is_file() {
+                size += File::open(file)?.metadata()?.len();
             }
-            let metadata = fs::symlink_metadata(&path).map_err(unreadable(&path))?;
-            if metadata.is_dir() {
-                self.take_folder(&path)?;
-            } else if metadata.is_file() {
-                self.take_file(path, metadata.len())?;
+            Ok(())
+        })?;
+    }
+    Ok(size)
+}
+
+/// Reads the files on a thread, which stays at most two chunks ahead of the receiver.
+pub(crate) fn read_chunks(paths: Vec<PathBuf>) -> mpsc::Receiver<io::Result<Bytes>> {
+    let (sender, chunks) = mpsc::channel(1);
+    thread::spawn(move || {
+        let mut chunk = Vec::new();
+        let mut read = |file: &Path| {
+            // Small files share a chunk, and the last word of one must not run into the next.
+            let mut file = BufReader::new(File::open(file)?.chain(&b"\n"[..]));
+            while fill(&mut chunk, &mut file)? {
+                let full = Bytes::from(mem::take(&mut chunk));
+                sender.blocking_send(Ok(full)).map_err(io::Error::other)?;
             }
-        }
-        Ok(())
-    }
-
-    /// Adds a file. Opens it once, so that an unreadable file is detected before any work starts.
-    fn take_file(&mut self, path: PathBuf, length_bytes: u64) -> Result<(), InputError> {
-        fs::File::open(&path).map_err(unreadable(&path))?;
-        self.files.push(path);
-        self.bytes += length_bytes;
-        Ok(())
-    }
-}
-
-fn is_hidden(path: &Path) -> bool {
-    path.file_name()
-        .is_some_and(|name| name.as_bytes().starts_with(b"."))
-}
-
-/// Returns the entries of a directory, sorted by name.
-fn list(folder: &Path) -> Result<Vec<PathBuf>, InputError> {
-    let mut paths = fs::read_dir(folder)
-        .and_then(|entries| {
-            entries
-                .map(|entry| entry.map(|entry| entry.path()))
-                .collect::<io::Result<Vec<_>>>()
-        })
-        .map_err(unreadable(folder))?;
-    paths.sort_unstable();
-    Ok(paths)
-}
-
-fn unreadable(path: &Path) -> impl Fn(io::Error) -> InputError {
-    move |error| InputError::Unreadable {
-        path: path.to_path_buf(),
-        error,
-    }
-}
-
-/// Why the input cannot be counted. Nothing was started.
-#[derive(Debug)]
-#[non_exhaustive]
-pub enum InputError {
-    /// A file or folder is missing or cannot be read.
-    Unreadable {
-        /// The unreadable path.
-        path: PathBuf,
-        /// The underlying error.
-        error: io::Error,
-    },
-    /// The user named something that is neither a regular file nor a folder.
-    NeitherFileNorFolder {
-        /// The path that the user named.
-        path: PathBuf,
-        /// Whether it is a symbolic link.
-        is_link: bool,
-    },
-    /// The named paths contain no regular file.
-    NoFiles {
-        /// The paths that the user named.
-        paths: Vec<PathBuf>,
-    },
-}
-
-impl fmt::Display for InputError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unreadable { path, error } => {
-                write!(f, "cannot read {}: {error}", path.display())
-            }
-            Self::NeitherFileNorFolder {
-                path,
-                is_link: true,
-            } => write!(
-                f,
-                "{} is a symbolic link, and links are not followed: name what it points to",
-                path.display()
-            ),
-            Self::NeitherFileNorFolder { path, .. } => {
-                write!(f, "{} is neither a file nor a folder", path.display())
-            }
-            Self::NoFiles { paths } => {
-                f.write_str("nothing to count: there is no regular file in")?;
-                for (index, path) in paths.iter().enumerate() {
-                    let comma = if index == 0 { "" } else { "," };
-                    write!(f, "{comma} {}", path.display())?;
-                }
-                f.write_str(" that is not hidden")
-            }
-        }
-    }
-}
-
-impl std::error::Error for InputError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            Self::Unreadable { error, .. } => Some(error),
-            Self::NeitherFileNorFolder { .. } | Self::NoFiles { .. } => None,
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use treewarden_test_support::{TempDir, temp_dir, write_file};
-
-    fn names(scratch: &TempDir, input: &Input) -> Vec<String> {
-        let strip = |path: &PathBuf| path.strip_prefix(scratch.path()).unwrap().to_owned();
-        let text = |path: PathBuf| path.to_string_lossy().into_owned();
-        input.files.iter().map(strip).map(text).collect()
-    }
-
-    #[test]
-    fn directory_walk_is_sorted_and_skips_links_and_hidden_entries() {
-        let scratch = temp_dir();
-        write_file(scratch.path(), "b/two", b"22");
-        write_file(scratch.path(), "b/.hidden", b"x");
-        write_file(scratch.path(), "b/.git/config", b"x");
-        write_file(scratch.path(), "a", b"1");
-        std::os::unix::fs::symlink(scratch.path().join("a"), scratch.path().join("link")).unwrap();
-        std::os::unix::fs::symlink(scratch.path(), scratch.path().join("b/loop")).unwrap();
-        let input = Input::find(&[scratch.path().to_path_buf()]).unwrap();
-        assert_eq!(names(&scratch, &input), ["a", "b/two"]);
-        assert_eq!(input.bytes, 3);
-    }
-
-    #[test]
-    fn named_files_are_included_even_if_hidden_or_repeated() {
-        let scratch = temp_dir();
-        let hidden = write_file(scratch.path(), ".hidden", b"x");
-        let input = Input::find(&[hidden.clone(), hidden]).unwrap();
-        assert_eq!(names(&scratch, &input), [".hidden", ".hidden"]);
-    }
-
-    #[test]
-    fn input_errors_name_the_path() {
-        let scratch = temp_dir();
-        let link = scratch.path().join("link");
-        std::os::unix::fs::symlink("nowhere", &link).unwrap();
-        std::fs::create_dir(scratch.path().join("empty")).unwrap();
-        let check = |name: &str, expected: &str| {
-            let error = Input::find(&[scratch.path().join(name)]).unwrap_err();
-            assert!(error.to_string().contains(expected), "{error}");
-            assert!(error.to_string().contains(name), "{error}");
+            Ok(())
         };
-        check("missing", "No such file");
-        check("link", "symbolic link");
-        check("empty", "nothing to count");
+        let result = paths.iter().try_for_each(|path| walk(path, &mut read));
+        let _ = sender.blocking_send(result.map(|()| Bytes::from(chunk)));
+    });
+    chunks
+}
+
+/// Appends to `chunk` until it is full and ends with a space. Returns false at the end of `file`.
+fn fill(chunk: &mut Vec<u8>, file: &mut impl BufRead) -> io::Result<bool> {
+    let missing = CHUNK_BYTES.saturating_sub(chunk.len());
+    file.take(missing as u64).read_to_end(chunk)?;
+    for byte in file.bytes() {
+        chunk.push(byte?);
+        if chunk.last().is_some_and(is_space) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Visits `path`, or the regular files below it. It skips hidden entries and symbolic links.
+fn walk(path: &Path, visit: &mut impl FnMut(&Path) -> io::Result<()>) -> io::Result<()> {
+    let with_path = |error| io::Error::other(format!("failed to read {path:?}: {error}"));
+    if !fs::metadata(path).map_err(with_path)?.is_dir() {
+        return visit(path).map_err(with_path);
     }
 
-    #[test]
-    fn repository_input_excludes_build_output() {
-        let scratch = temp_dir();
-        write_file(scratch.path(), "src/lib.rs", b"x");
-        write_file(scratch.path(), "target/debug/x", b"x");
-        write_file(scratch.path(), ".git/config", b"x");
-        write_file(scratch.path(), "README.md", b"x");
-        let paths = Input::repository(scratch.path()).unwrap();
-        let input = Input::find(&paths).unwrap();
-        assert_eq!(names(&scratch, &input), ["README.md", "src/lib.rs"]);
+    for entry in fs::read_dir(path).map_err(with_path)? {
+        let entry = entry.map_err(with_path)?;
+        let kind = entry.file_type().map_err(with_path)?;
+        let is_hidden = entry.file_name().as_encoded_bytes().starts_with(b".");
+        if !is_hidden && (kind.is_file() || kind.is_dir()) {
+            walk(&entry.path(), visit)?;
+        }
     }
+    Ok(())
 }

@@ -7,14 +7,13 @@ use std::io;
 use std::net::{SocketAddr, TcpListener};
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-use tokio::io::AsyncWriteExt;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 use treewarden::lease::{Lease, LeaseError, LeaseFuture, Token};
 use treewarden::leases::memory::Memory;
-use treewarden_wordcount::protocol::{self, ProtocolError};
 
 /// The server closes a connection that has not completed its request within this time.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
@@ -88,11 +87,8 @@ impl Drop for Desk {
     }
 }
 
-async fn answer(mut stream: TcpStream, leases: Memory) -> Result<(), ProtocolError> {
-    let Some(question) = protocol::read_async(&mut stream).await? else {
-        return Ok(());
-    };
-    let done = match question {
+async fn answer(mut stream: TcpStream, leases: Memory) -> io::Result<()> {
+    let done = match receive(&mut stream).await? {
         Question::Acquire { name, owner, ttl } => leases.acquire(&name, &owner, ttl).await,
         Question::Release { name, owner, token } => {
             let released = leases.release(&name, &owner, Token(token)).await;
@@ -104,8 +100,20 @@ async fn answer(mut stream: TcpStream, leases: Memory) -> Result<(), ProtocolErr
         Err(LeaseError::Held) => Answer::Held,
         Err(error) => Answer::Unavailable(error.to_string()),
     };
-    stream.write_all(&protocol::encode(&answer)?).await?;
-    Ok(())
+    send(&mut stream, &answer).await
+}
+
+/// Sends a message as JSON, and marks its end by closing this direction of the connection.
+async fn send(stream: &mut TcpStream, message: &impl Serialize) -> io::Result<()> {
+    let bytes = serde_json::to_vec(message)?;
+    stream.write_all(&bytes).await?;
+    stream.shutdown().await
+}
+
+async fn receive<T: DeserializeOwned>(stream: &mut TcpStream) -> io::Result<T> {
+    let mut bytes = Vec::new();
+    stream.read_to_end(&mut bytes).await?;
+    Ok(serde_json::from_slice(&bytes)?)
 }
 
 /// A client of the [`Desk`] at this address.
@@ -118,13 +126,11 @@ impl Client {
         let mut stream = connected.map_err(|error| LeaseError::Unavailable {
             why: format!("{}: {error}", self.0),
         })?;
-        let question = protocol::encode(&question).map_err(unknown)?;
-        stream.write_all(&question).await.map_err(unknown)?;
-        match protocol::read_async(&mut stream).await.map_err(unknown)? {
-            Some(Answer::Done(token)) => Ok(Token(token)),
-            Some(Answer::Held) => Err(LeaseError::Held),
-            Some(Answer::Unavailable(why)) => Err(LeaseError::Unavailable { why }),
-            None => Err(unknown("it closed the connection")),
+        send(&mut stream, &question).await.map_err(unknown)?;
+        match receive(&mut stream).await.map_err(unknown)? {
+            Answer::Done(token) => Ok(Token(token)),
+            Answer::Held => Err(LeaseError::Held),
+            Answer::Unavailable(why) => Err(LeaseError::Unavailable { why }),
         }
     }
 }

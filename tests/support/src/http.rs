@@ -31,3 +31,14 @@ fn send(address: impl ToSocketAddrs, request: &str) -> io::Result<String> {
     stream.write_all(request.as_bytes())?;
     stream.read_to_string(&mut response).map(|_| response)
 }
+
+/// Repeats a request to a loopback port until it succeeds, and returns the body of the response.
+pub fn fetch(port: u16, method_and_path: &str) -> String {
+    let mut response = String::new();
+    crate::until_blocking(method_and_path, || {
+        response = request(("127.0.0.1", port), method_and_path).unwrap_or_default();
+        status(&response) == Some(200)
+    });
+    let (_head, body) = response.split_once("\r\n\r\n").expect("a whole response");
+    body.to_owned()
+}

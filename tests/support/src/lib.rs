@@ -9,6 +9,8 @@ mod files;
 pub mod http;
 mod isolation;
 pub mod lease_server;
+#[cfg(target_os = "linux")]
+pub mod netns;
 #[cfg(unix)]
 pub mod pooler;
 mod ports;

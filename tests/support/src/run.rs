@@ -1,7 +1,7 @@
 //! [`Run`]: a program that a test starts and watches.
 //!
-//! All processes of a run inherit an environment variable. On Linux, a test can therefore find any
-//! that are left, even after their parent has exited.
+//! All processes of a run inherit an environment variable. On Linux, those that a failed test leaves
+//! can therefore be killed, even after their parent has exited.
 
 use std::{
     ffi::OsStr,
@@ -58,11 +58,6 @@ impl Run {
         Self { child, mark, lines }
     }
 
-    /// Returns the process ID.
-    pub fn pid(&self) -> u32 {
-        self.child.id()
-    }
-
     /// Reads the output until a line contains `text`, and returns that line.
     ///
     /// # Panics
@@ -117,18 +112,13 @@ impl Run {
     pub fn wait(&mut self) -> ExitStatus {
         self.child.wait().expect("the child is ours")
     }
-
-    /// Returns the mark with which [`survivors`] finds the processes of this run.
-    pub fn mark(&self) -> String {
-        self.mark.clone()
-    }
 }
 
 impl Drop for Run {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
-        // A test that passes checks the survivors itself.
+        // A test that fails has not stopped the processes that the program has started.
         if thread::panicking() && cfg!(target_os = "linux") {
             for pid in survivors(&self.mark) {
                 let kill = format!("kill -KILL {pid}");
@@ -139,7 +129,7 @@ impl Drop for Run {
 }
 
 /// Returns the IDs of the running processes that have this mark.
-pub fn survivors(mark: &str) -> Vec<u32> {
+fn survivors(mark: &str) -> Vec<u32> {
     let entry = format!("{MARK}={mark}");
     let is_marked = |process: &Path| {
         // An unreadable process belongs to another user, so it is not part of the run.

@@ -42,7 +42,7 @@ async fn two_pages_see_every_bid_once_while_the_owner_is_killed() {
     let (Some(near), Some(far)) = (Browser::start(800).await, Browser::start(800).await) else {
         return;
     };
-    let cluster = Cluster::of(&[&built("examples/auction")]);
+    let cluster = Cluster::of(&[&built("auction_server")]);
     let mut nodes = [0, 1, 2].map(|node| cluster.start(node));
     nodes.iter().for_each(until_ready);
     let urls = nodes
