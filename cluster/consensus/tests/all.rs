@@ -11,4 +11,5 @@ mod lab;
 mod operator;
 mod readiness;
 mod resources;
+mod singletons;
 mod watches;

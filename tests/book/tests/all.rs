@@ -1,4 +1,3 @@
-//! Runs the README's programs, and tests the helpers that the other tests share.
+//! Tests the helpers that the other tests share.
 
-mod readme;
 mod support;

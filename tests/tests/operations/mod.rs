@@ -33,12 +33,7 @@ struct Counter {
 
 impl Counter {
     fn start(data_dir: &Path, variables: &Variables) -> Self {
-        Self::start_program(
-            &[built("examples/counter")],
-            free_port(),
-            data_dir,
-            variables,
-        )
+        Self::start_program(&[built("counter_node")], free_port(), data_dir, variables)
     }
 
     fn start_program(
