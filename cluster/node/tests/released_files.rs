@@ -30,19 +30,6 @@ fn released() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released/0.1.0/files")
 }
 
-fn copy_directory(from: &Path, to: &Path) {
-    fs::create_dir_all(to).unwrap();
-    for entry in fs::read_dir(from).unwrap() {
-        let entry = entry.unwrap();
-        let copy = to.join(entry.file_name());
-        if entry.path().is_dir() {
-            copy_directory(&entry.path(), &copy);
-        } else {
-            fs::copy(entry.path(), copy).unwrap();
-        }
-    }
-}
-
 /// Builds the configuration that `node.toml` describes.
 fn node_a(dir: &Path) -> NodeConfig {
     let mut membership = Config::wan();
@@ -167,17 +154,7 @@ async fn tried(config: NodeConfig, expected: &BTreeSet<SocketAddr>) {
 
 #[tokio::test]
 async fn files_of_release_780f076_are_read_with_the_same_meaning() {
-    let directory = treewarden_test_support::temp_dir();
-    let dir = directory.path().to_owned();
-    copy_directory(&released(), &dir);
-
-    // The file has every setting of its release. One of them no longer exists, and must be removed.
-    let node_file = dir.join("node.toml");
-    let error = NodeConfig::from_file(&node_file).unwrap_err().to_string();
-    assert!(error.contains("membership.wire_version_max"), "{error}");
-    let text = fs::read_to_string(&node_file).unwrap();
-    fs::write(&node_file, text.replace("wire_version_max = 1\n", "")).unwrap();
-
+    let dir = released();
     let read = |name: &str| NodeConfig::from_file(dir.join(name)).unwrap();
     assert_eq!(
         format!("{:?}", read("node.toml")),
@@ -223,7 +200,12 @@ async fn files_of_release_780f076_are_read_with_the_same_meaning() {
     tried(read("node.toml"), &seeds.into()).await;
 
     // The release's CA can issue a certificate for an additional node.
-    let scratch = dir.join("certs");
+    let directory = treewarden_test_support::temp_dir();
+    let scratch = directory.path().to_owned();
+    for file in fs::read_dir(dir.join("certs")).unwrap() {
+        let file = file.unwrap();
+        fs::copy(file.path(), scratch.join(file.file_name())).unwrap();
+    }
     let plan = certs::Plan {
         dir: scratch.clone(),
         cluster: None,

@@ -422,6 +422,12 @@ fn membership(mut section: Section, mut config: Config) -> Result<Config, NodeFi
         section.integer("members_max", 1..=1 << 24)?,
     );
 
+    // Node files up to 0.1.7 can have this key, and must still open.
+    let pinned: Option<u8> = section.integer("wire_version_max", 1..=2)?;
+    if pinned.is_some() {
+        tracing::warn!("membership.wire_version_max has no effect; remove it from the node's file");
+    }
+
     let mut lifeguard = section.section_or_empty("lifeguard")?;
     set(
         &mut config.lifeguard.local_health,
