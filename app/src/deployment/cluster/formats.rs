@@ -12,7 +12,7 @@ use treewarden_runtime::Failure;
 use treewarden_supervisor::Child;
 
 use super::peers::Peers;
-use crate::base::{Formats, NEWEST, OLDEST, UPGRADED};
+use crate::base::{Formats, NEWEST, OLDEST};
 
 /// The metadata value with the highest level that a node reads.
 const READS: &str = "treewarden.formats";

@@ -15,7 +15,10 @@ pub(crate) async fn back_up(system: &System) -> Result<(), Failure> {
     };
     let started = act("start", "incremental").await?;
     let run = started.rsplit(' ').next().unwrap_or_default();
-    while !act("progress.json", run).await?.contains(r#""is_done":true"#) {
+    while !act("progress.json", run)
+        .await?
+        .contains(r#""is_done":true"#)
+    {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     Ok(())

@@ -754,7 +754,7 @@ mod tests {
         let mut at_once = SingletonConfig::new(LIMIT);
         at_once.settling = Duration::ZERO;
         let node = Elections::new(&System::new("a"), "test", &a, false, joined());
-        let mut election = SingletonElection::new(&node, "work", at_once.into());
+        let mut election = SingletonElection::new(&node, "work", at_once);
 
         let mut later = config("b");
         later.seeds = vec![Seed::Addr(a.addr())];
@@ -802,7 +802,7 @@ mod tests {
             seeds.is_empty(),
             joined(),
         );
-        let election = SingletonElection::new(&node, "work", at_once.into());
+        let election = SingletonElection::new(&node, "work", at_once);
         (agent, election, node)
     }
 

@@ -243,7 +243,7 @@ fn second_tree_with_the_same_name_fails_its_start_unless_exclusive() {
         program.tree.start_child(parent).await.map(drop)
     };
     one_node().on(0, async move |program| {
-        let plain = || SingletonConfig::default().into();
+        let plain = || SingletonConfig::default();
         start_below(&program, "first", plain()).await.unwrap();
         let error = start_below(&program, "second", plain()).await.unwrap_err();
         assert!(format!("{error:?}").contains("already runs"), "{error:?}");

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use treewarden_cluster::membership::wire::{Body, Packet, PacketWriter};
 use treewarden_cluster::membership::{
-    BootUid, Claim, Config, Event, Identity, Machine, MemberInfo, Metadata, NodeId, NodeName, };
+    BootUid, Claim, Config, Event, Identity, Machine, MemberInfo, Metadata, NodeId, NodeName,
+};
 use treewarden_cluster::partition::KeepMajority;
 
 use super::{Member, News};

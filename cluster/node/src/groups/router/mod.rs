@@ -22,8 +22,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
     Broadcast, Gather, Gathered, Reply, RoutedAsk, TooFew,
     plumbing::routing::{
-        AskTerms, Balancer, Routes, Target, Targets, Unrouted, ask, broadcast, hash_of, report,
-        tell, try_tell,
+        Balancer, Routes, Target, Targets, Unrouted, broadcast, hash_of, report, tell, try_tell,
     },
 };
 
