@@ -52,7 +52,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The compatibility checks build the released commits.
+          # The rolling upgrade builds the latest release.
           fetch-depth: 0
           persist-credentials: false
 

@@ -14,13 +14,13 @@ use treewarden_tests::blackbox::Deployment;
 use treewarden_tests::samples::{app, cluster, dump, jobs, regions, sql, steps, store};
 
 /// The releases that have samples of the formats without `App`.
-const RELEASES: [&str; 2] = ["0.1.1", "0.1.2"];
+const RELEASES: [&str; 3] = ["0.1.1", "0.1.2", "0.1.7"];
 /// The releases that have the samples of [`jobs`].
-const JOBS_RELEASES: [&str; 4] = ["0.1.3", "0.1.4", "0.1.5", "0.1.6"];
+const JOBS_RELEASES: [&str; 5] = ["0.1.3", "0.1.4", "0.1.5", "0.1.6", "0.1.7"];
 /// The releases that have the sample of [`sql`].
-const SQL_RELEASES: [&str; 2] = ["0.1.5", "0.1.6"];
+const SQL_RELEASES: [&str; 3] = ["0.1.5", "0.1.6", "0.1.7"];
 /// The releases that have the sample of [`steps`].
-const STEPS_RELEASES: [&str; 1] = ["0.1.6"];
+const STEPS_RELEASES: [&str; 2] = ["0.1.6", "0.1.7"];
 
 const NODE: &str = env!("CARGO_BIN_EXE_test_node");
 

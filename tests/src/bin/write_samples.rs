@@ -1,4 +1,4 @@
-//! Writes the sample data of `treewarden_tests::samples`. `tests/released/record-data` runs it.
+//! Writes the sample data of `treewarden_tests::samples`. `tests/released/record` runs it.
 //!
 //! usage: write_samples DIRECTORY
 //!

@@ -1,6 +1,4 @@
 //! The messages between the test driver and a node. Each message is one line of JSON.
-//!
-//! The node program includes this file by path, so it depends on nothing else in this crate.
 
 use std::fmt;
 use std::net::SocketAddr;

@@ -23,7 +23,7 @@ pub struct NodeSettings {
 }
 
 /// Lines of the standard input, read by a thread of their own.
-pub(crate) fn orders() -> mpsc::Receiver<String> {
+pub fn orders() -> mpsc::Receiver<String> {
     let (sender, receiver) = mpsc::channel(16);
     std::thread::spawn(move || {
         for line in std::io::stdin().lock().lines().map_while(Result::ok) {

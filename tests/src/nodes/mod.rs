@@ -21,8 +21,6 @@ mod traffic;
 
 pub use cluster::{Cluster, Hosts, Record, node_name};
 pub use desk::{Client, Desk};
-pub use input::NodeSettings;
-pub(crate) use input::orders;
+pub use input::{NodeSettings, orders};
 pub use inside::{run_node, run_node_by_lease};
-pub(crate) use said::say;
-pub use said::{Line, Parcel, Said, now_us};
+pub use said::{Line, Parcel, Said, now_us, say};

@@ -116,7 +116,7 @@ pub fn now_us() -> u64 {
 }
 
 /// Writes a line. Errors are ignored, because a process without a reader is about to exit.
-pub(crate) fn say(said: Said) {
+pub fn say(said: Said) {
     let line = Line {
         at_us: now_us(),
         said,

@@ -1,6 +1,6 @@
 //! Sample data of every stored format: the code that writes it, and the code that verifies it.
 //!
-//! `tests/released/record-data` runs the `write` functions with the crates of a release and saves
+//! `tests/released/record` runs the `write` functions with the crates of a release and saves
 //! the result in `tests/released/VERSION/data`. The test `released_data` runs the `verify` functions
 //! on that data with the current crates. They must keep accepting the data of every release, so add
 //! a new sample instead of changing one.

@@ -1,15 +1,15 @@
-//! The black-box app with two exports and an SQL inbox. It uses only the public API of f9acdcd9.
+//! The black-box app with two exports and an SQL inbox.
 
 use serde_json::Value;
 use treewarden::app::{PostgresTarget, SqlInbox};
 use treewarden::cluster::Node;
 use treewarden::prelude::{Failure, Tree};
-
-use crate::app;
-use crate::blackbox::input::NodeSettings;
-use crate::blackbox::protocol::{
+use treewarden_tests::blackbox::{
     INBOX_SCHEMA, LIST_EXPORT, MIRROR_EXPORT, Request, TARGET_CONNECTIONS, TARGET_URL,
 };
+use treewarden_tests::nodes::NodeSettings;
+
+use crate::app;
 
 pub(crate) struct Service(app::Service);
 

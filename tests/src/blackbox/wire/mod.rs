@@ -97,8 +97,7 @@ impl Driver {
             format!("{TARGET_URL}={url}&application_name=target-{node}"),
         ];
 
-        // An earlier release does not know the setting.
-        if node != wire.node_without_eviction && self.program_of(node) == self.program {
+        if node != wire.node_without_eviction {
             variables.push("TREEWARDEN__FAST_FAILOVER=true".into());
         }
         variables

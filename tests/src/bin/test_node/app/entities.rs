@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden::app::{Context, Stored};
+use treewarden_tests::blackbox::Outcome;
 
-use crate::blackbox::protocol::Outcome;
-
-/// The path of the [file](crate::blackbox::protocol::HOLD_FILE) that makes deliveries fail.
+/// The path of the [file](treewarden_tests::blackbox::HOLD_FILE) that makes deliveries fail.
 pub(crate) struct Hold(pub(crate) PathBuf);
 
 impl Hold {

@@ -1,8 +1,6 @@
 //! Opens the app and handles the driver's requests.
 //!
-//! `.ci/released-clusters` also builds this module against releases, so it must use only the public
-//! API of 7e3d4b6. It wrote the data in `tests/released/*/data`, so its stored formats must not
-//! change.
+//! It wrote the data in `tests/released/*/data`, so its stored formats must not change.
 
 pub(crate) mod entities;
 
@@ -19,14 +17,14 @@ use treewarden::consensus::Consensus;
 use treewarden::prelude::{Failure, Supervisor, System, Tree};
 use treewarden::sharding::Sharding;
 use treewarden::volumes::Volumes;
-
-use self::entities::*;
-use crate::blackbox::input::NodeSettings;
-use crate::blackbox::network::{Network, VOTERS, problems};
-use crate::blackbox::protocol::{
+use treewarden_tests::blackbox::{
     ALONE, Call, DELIVERED_FILE, Effects, HOLD_FILE, Key, Outcome, Request, SLOWDOWN,
     has_idempotency_key,
 };
+use treewarden_tests::nodes::NodeSettings;
+
+use self::entities::*;
+use crate::blackbox::network::{Network, VOTERS, problems};
 
 /// The default of the setting `session`.
 const SESSION: Duration = Duration::from_millis(2800);
@@ -47,7 +45,7 @@ pub(crate) struct Service {
 }
 
 impl Service {
-    /// Starts the app. `extend` can add features that the oldest release lacks.
+    /// Starts the app. `extend` can add further features.
     pub(crate) async fn start_with(
         settings: &NodeSettings,
         extend: impl FnOnce(&mut App, &Entities<List>, &Entities<Mirror>) -> Result<(), Failure>,

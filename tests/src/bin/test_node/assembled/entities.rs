@@ -6,8 +6,7 @@ use treewarden::persistence::actor::{
     CodecError, Effects, EventSourced, StateEffects, StateStored, Stored,
 };
 use treewarden::prelude::*;
-
-use crate::blackbox::protocol::{Call, Outcome};
+use treewarden_tests::blackbox::{Call, Outcome};
 
 /// The message of both entity types.
 #[derive(Serialize, Deserialize)]

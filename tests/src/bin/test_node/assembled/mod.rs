@@ -1,8 +1,6 @@
 //! Assembles the node (Raft store, volumes, sharding) and handles the driver's requests.
 //!
-//! `.ci/released-clusters` also builds this module against releases, so it must use only the public
-//! API of 8f7e94e. It wrote the data in `tests/released/*/data`, so its stored formats must not
-//! change.
+//! It wrote the data in `tests/released/*/data`, so its stored formats must not change.
 
 mod entities;
 
@@ -17,11 +15,11 @@ use treewarden::persistence::actor::{PersistentOptions, Snapshots};
 use treewarden::prelude::*;
 use treewarden::sharding::{Sharding, ShardingConfig, Stores};
 use treewarden::volumes::{Volumes, VolumesConfig};
+use treewarden_tests::blackbox::{Call, Key, Outcome, Request, SLOWDOWN, VOLUMES};
+use treewarden_tests::nodes::NodeSettings;
 
 use self::entities::{List, Message, Padded, Register};
-use crate::blackbox::input::NodeSettings;
 use crate::blackbox::network::{Network, VOTERS, problems};
-use crate::blackbox::protocol::{Call, Key, Outcome, Request, SLOWDOWN, VOLUMES};
 
 /// The defaults of `ShardingConfig`.
 const SESSION: Duration = Duration::from_millis(2800);

@@ -1,18 +1,6 @@
 //! The main loop of a node of the black-box test.
-//!
-//! A build against a release cannot use this package's library, so the node includes the files that
-//! it shares with the driver by path.
 
-#[allow(dead_code, unreachable_pub)]
-#[path = "../../../nodes/input.rs"]
-pub(crate) mod input;
 pub(crate) mod network;
-#[allow(dead_code, unreachable_pub)]
-#[path = "../../../blackbox/protocol.rs"]
-pub(crate) mod protocol;
-#[allow(unreachable_pub)]
-#[path = "../../../nodes/said.rs"]
-mod said;
 
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -23,10 +11,8 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use treewarden::cluster::Node;
 use treewarden::prelude::{Failure, Tree};
-
-use self::input::NodeSettings;
-use self::protocol::Request;
-use self::said::{Said, say};
+use treewarden_tests::blackbox::Request;
+use treewarden_tests::nodes::{NodeSettings, Said, orders, say};
 
 /// The service under test.
 pub(crate) trait Service: Sized + Send + Sync + 'static {
@@ -60,7 +46,7 @@ async fn serve<S: Service>() -> Result<(), Failure> {
     say(Said::Started {
         boot: service.node().map_or(0, |node| node.id().boot.0),
     });
-    let mut orders = input::orders();
+    let mut orders = orders();
     loop {
         let order = tokio::select! {
             order = orders.recv() => order,

@@ -11,7 +11,7 @@ use treewarden::prelude::Failure;
 use treewarden::sharding::Sharding;
 use treewarden::volumes::Volumes;
 
-use super::input::NodeSettings;
+use treewarden_tests::nodes::NodeSettings;
 
 pub(crate) const VOTERS: [&str; 3] = ["n00", "n01", "n02"];
 

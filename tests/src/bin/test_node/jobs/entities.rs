@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use treewarden::app::{ActivityContext, ActivityError, Context, Outcome, Schedule, Stored};
-
-use crate::blackbox::protocol::{HOLD_FILE, SAVED_FILE};
+use treewarden_tests::blackbox::{HOLD_FILE, SAVED_FILE};
 
 const HOUR: Duration = Duration::from_secs(3600);
 const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);

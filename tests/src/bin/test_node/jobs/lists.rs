@@ -10,8 +10,7 @@ use treewarden::app::{
     Admin, App, Context, Deliveries, Entities, Outcome, PostgresTarget, ReadModel, SqlInbox, Stored,
 };
 use treewarden::prelude::Failure;
-
-use crate::blackbox::protocol::{FED_FILE, ListStep};
+use treewarden_tests::blackbox::{FED_FILE, ListStep};
 
 #[derive(Serialize, Deserialize, Stored)]
 #[stored(name = "pushed", version = 1)]

@@ -16,12 +16,12 @@ use treewarden::cluster::node::{ConsensusSettings, Key};
 use treewarden::cluster::{Node, NodeConfig};
 use treewarden::prelude::{Failure, Supervisor, System, Tree};
 use treewarden::runtime::ActionOrder;
+use treewarden_tests::blackbox::{ALONE, DELIVERED_FILE, HOLD_FILE, LISTS_FILE, Request, Step};
+use treewarden_tests::nodes::NodeSettings;
 
 use self::entities::{INBOX, Inbox, Job, Notice, Outside, Row, import};
 use self::lists::Lists;
-use crate::blackbox::input::NodeSettings;
 use crate::blackbox::network::VOTERS;
-use crate::blackbox::protocol::{ALONE, DELIVERED_FILE, HOLD_FILE, LISTS_FILE, Request, Step};
 
 /// The keys of the jobs.
 const TIMERS: u64 = 1;
