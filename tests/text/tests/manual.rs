@@ -204,11 +204,7 @@ fn every_page_is_in_the_table_of_contents() {
     let docs = root().join("docs");
     let summary = read(docs.join("SUMMARY.md"));
     let mut missing = book_pages();
-    missing.retain(|page| {
-        page != "SUMMARY.md"
-            && !summary.contains(&format!("({page})"))
-            && !read(docs.join(page)).contains("Released programs still name this path")
-    });
+    missing.retain(|page| page != "SUMMARY.md" && !summary.contains(&format!("({page})")));
     assert!(missing.is_empty(), "not in SUMMARY.md: {missing:#?}");
 }
 

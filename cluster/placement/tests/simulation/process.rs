@@ -3,6 +3,7 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Waker;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -67,7 +68,13 @@ impl Process {
     /// Runs a future in this process. No other process runs in the meantime.
     pub(super) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         let _entered = env::enter(self.host.clone());
-        self.runtime.as_ref().unwrap().block_on(future)
+
+        // Without the erased type, each test would compile tokio's scheduler again.
+        let mut output = None;
+        let erased: Pin<Box<dyn Future<Output = ()> + '_>> =
+            Box::pin(async { output = Some(future.await) });
+        self.runtime.as_ref().unwrap().block_on(erased);
+        output.unwrap()
     }
 
     /// Runs from `start` to `end`. After a pause, the clock first jumps to `start`.
