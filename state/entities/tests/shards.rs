@@ -373,6 +373,9 @@ async fn close_on_crowded_host(result: Result<(), Failure>, timeout: Duration) -
     tokio::time::sleep(2 * SECOND).await;
     entities.tell(&2, result).await.unwrap();
 
+    // The handler has to start before its shard closes.
+    tokio::time::sleep(Duration::from_millis(1)).await;
+
     // The stop of entity 1 crowds the host.
     tokio::join!(
         shards.close(ShardId::of(&1u32), Instant::now() + 20 * SECOND),
