@@ -269,9 +269,13 @@ fn assign(part: &Part, change: impl Fn(u16, &mut Assignment)) {
         let key = format!("volumes/test/{volume:05}");
         let entry = part.run(part.consensus.get(&key)).unwrap().unwrap();
         let mut assignment: Assignment = postcard::from_bytes(&entry.value).unwrap();
+
+        // The number of volumes follows the assignment, and stays as it is.
+        let count = &entry.value[postcard::to_vec(&assignment).unwrap().len()..];
         change(volume, &mut assignment);
         assignment.4 = CHANGING;
-        let value = postcard::to_vec(&assignment).unwrap();
+        let mut value = postcard::to_vec(&assignment).unwrap();
+        value.extend_from_slice(count);
         part.run(part.consensus.put(&key, value)).unwrap();
     }
 }
