@@ -190,7 +190,7 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`AgentCallError`], nothing was posted. Retry later after
+    /// After an [`AgentCallError`], nothing was posted. Retry later after
     /// [`NoticeError::TooManyWaiting`](crate::swim::NoticeError::TooManyWaiting).
     ///
     /// # Cancel safety
@@ -223,7 +223,7 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`AgentCallError`], the old metadata stays in effect.
+    /// After an [`AgentCallError`], the old metadata stays in effect.
     pub async fn set_metadata(&self, metadata: Metadata) -> Result<(), AgentCallError> {
         self.change_metadata(|old| *old = metadata).await
     }
@@ -233,7 +233,7 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`AgentCallError`], the old metadata stays in effect.
+    /// After an [`AgentCallError`], the old metadata stays in effect.
     pub async fn change_metadata(
         &self,
         change: impl FnOnce(&mut Metadata),
@@ -263,7 +263,7 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`AgentCallError`], nothing has changed.
+    /// After an [`AgentCallError`], nothing has changed.
     pub async fn down(&self, member: &NodeName) -> Result<(), AgentCallError> {
         self.call(|reply| Command::Down(member.clone(), reply))
             .await?
@@ -273,7 +273,7 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// Returns a [`AgentCallError`] if the node has already left, stopped or been declared down.
+    /// Returns an [`AgentCallError`] if the node has already left, stopped or been declared down.
     ///
     /// # Cancel safety
     ///
@@ -308,7 +308,7 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`AgentCallError`], the previous key stays in use.
+    /// After an [`AgentCallError`], the previous key stays in use.
     pub async fn use_key(&self, key: Key) -> Result<(), AgentCallError> {
         self.call(|reply| Command::UseKey(key, reply)).await?
     }
@@ -317,7 +317,7 @@ impl AgentHandle {
     ///
     /// # Errors
     ///
-    /// After a [`AgentCallError`], the key stays in the keyring.
+    /// After an [`AgentCallError`], the key stays in the keyring.
     pub async fn remove_key(&self, key: Key) -> Result<(), AgentCallError> {
         self.call(|reply| Command::RemoveKey(key, reply)).await?
     }

@@ -645,7 +645,7 @@ impl Node {
     ///
     /// # Errors
     ///
-    /// Returns a [`AgentCallError`] if the node has already left, stopped or been declared down.
+    /// Returns an [`AgentCallError`] if the node has already left, stopped or been declared down.
     ///
     /// # Cancel safety
     ///

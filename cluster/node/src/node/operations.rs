@@ -36,7 +36,7 @@ impl Node {
     ///
     /// # Errors
     ///
-    /// Returns a [`AgentCallError`] if the note is too long or the node is not running. Nothing is
+    /// Returns an [`AgentCallError`] if the note is too long or the node is not running. Nothing is
     /// changed then.
     pub async fn cordon(&self, note: &str) -> Result<(), AgentCallError> {
         self.inner.cordon(note).await
@@ -49,7 +49,7 @@ impl Node {
     ///
     /// # Errors
     ///
-    /// Returns a [`AgentCallError`] if the node is not running. Nothing is changed then.
+    /// Returns an [`AgentCallError`] if the node is not running. Nothing is changed then.
     pub async fn uncordon(&self) -> Result<(), AgentCallError> {
         self.inner.uncordon().await
     }

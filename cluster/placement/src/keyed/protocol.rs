@@ -41,8 +41,7 @@ impl RemoteMessage for Request {
     const VERSION: u32 = 1;
 }
 
-/// Asks a host to pass an order on to a node to which the coordinator has no link. It has a separate
-/// target.
+/// Asks a host to pass an order on to a node to which the coordinator has no link.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Forward {
     pub(super) to: NodeId,
