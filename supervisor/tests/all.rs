@@ -55,6 +55,7 @@ mod stop_meets_crash;
 mod stop_meets_start;
 mod stop_order;
 mod stop_ways;
+mod stopped_health;
 mod storm;
 mod subtrees;
 mod tasks;

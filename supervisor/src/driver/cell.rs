@@ -21,6 +21,7 @@ use super::ChildSite;
 use super::core::one_shots::Orders;
 use super::core::{ChildEntry, Core, End, Message};
 use super::inbox::Inbox;
+use super::stopped::Incomplete;
 use super::turns::FairMutex;
 use crate::error::{StartError, SupervisorError};
 use crate::events::occurrence;
@@ -83,6 +84,8 @@ pub(crate) struct SupervisorCell {
     pub(crate) path: Arc<str>,
     pub(crate) system: System,
     pub(crate) log: TreeLog,
+    /// All supervisors of a tree share this list.
+    pub(super) incomplete: Arc<Incomplete>,
     /// The runtime of the supervisor's own tasks. It ignores `dispatcher`, so that children which
     /// block their runtime cannot delay their deadlines.
     pub(crate) runtime: Handle,
@@ -184,10 +187,15 @@ impl SupervisorCell {
             })?;
         let (parent, place) = parent.unzip();
         let above = place.map(ChildSite::supervisor).unwrap_or_default();
+        let incomplete = match above.upgrade() {
+            Some(above) => above.incomplete.clone(),
+            None => Incomplete::new(),
+        };
         let cell = Arc::new_cyclic(|myself| SupervisorCell {
             path,
             system,
             log,
+            incomplete,
             runtime: Handle::current(),
             dispatcher,
             work_runtime,
@@ -340,6 +348,7 @@ impl SupervisorCell {
     /// Reports that the supervisor has exited. No child is running at this point.
     pub(crate) fn announce_end(&self, mut end: End) {
         *self.attachment.locked() = None;
+        self.incomplete.remove(self);
         if matches!(*self.state.borrow(), State::Starting) {
             let interrupted = || self.interruption(&end.reason);
             end.start_error.get_or_insert_with(interrupted);

@@ -9,6 +9,7 @@
 //! | `control` | the requests of a spawned child's handle |
 //! | `view` | the names that are visible from a child's position |
 //! | `reading`, `setup` | snapshots, metrics, and the description for audits |
+//! | `stopped` | the health check for permanent children that stay stopped |
 
 mod cell;
 pub(crate) mod control;
@@ -17,6 +18,7 @@ mod inbox;
 mod reading;
 mod setup;
 mod shell;
+mod stopped;
 pub(crate) mod turns;
 mod view;
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::supervisor::Activity;
 use super::{
-    AdminError, Answer, CallId, ChildInfo, ChildKey, ChildSpec, Machine, Reason, Request, Status,
-    Strategy, Target,
+    AdminError, Answer, CallId, Child, ChildInfo, ChildKey, ChildSpec, Machine, Reason, Request,
+    Restart, Status, Strategy, Target,
 };
 
 impl<H, R: Reason> Machine<H, R> {
@@ -96,6 +96,32 @@ impl<H, R: Reason> Machine<H, R> {
                 self.reply(call, Ok(Answer::Counts(counts)));
             }
         }
+    }
+
+    /// Returns whether every child is running.
+    pub(crate) fn all_run(&self) -> bool {
+        self.children.all_run()
+    }
+
+    /// Returns the permanent children that stay stopped until a call starts them. It leaves out
+    /// those that have declined their start, and those that a shutdown or an abort has stopped.
+    pub(crate) fn stopped_permanent_children(&self) -> impl Iterator<Item = &Child<H, R>> {
+        // These activities have yet to start some of the stopped children.
+        let is_starting = matches!(
+            self.activity,
+            Activity::NotBegun | Activity::StartAll { .. } | Activity::Change
+        );
+        let is_serving = !is_starting && self.stop_cause().is_none();
+
+        let children = self.children.iter_in_start_order();
+        children.filter_map(move |(key, child)| {
+            let is_stopped = is_serving && child.status() == Status::Stopped;
+            let is_intended = child.spec.restart != Restart::Permanent
+                || child.has_declined
+                || self.is_held(key)
+                || self.is_finished_with(key);
+            (is_stopped && !is_intended).then_some(child)
+        })
     }
 
     fn is_dynamic(&self) -> bool {

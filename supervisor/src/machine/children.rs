@@ -104,6 +104,8 @@ pub struct Child<H, R> {
     pub(crate) is_start_overdue: bool,
     /// Whether the latest start has failed permanently, so that a group restart leaves the child out.
     pub(crate) has_failed_permanently: bool,
+    /// Whether the child has declined its latest start, so that it is stopped by its own choice.
+    pub(crate) has_declined: bool,
     /// Whether a failed restart has left the child stopped, and no call has concerned it since. If
     /// the cause was a [deleted dependency](super::using), the child waits for that.
     pub(crate) awaits_deleted: bool,
@@ -437,6 +439,7 @@ impl<H, R> Children<H, R> {
             started_at: Duration::ZERO,
             is_start_overdue: false,
             has_failed_permanently: false,
+            has_declined: false,
             awaits_deleted: false,
             ended_with: None,
             pause: None,

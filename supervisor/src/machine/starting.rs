@@ -67,6 +67,7 @@ impl<H, R: Reason> Machine<H, R> {
         child.generation += 1;
         child.is_start_overdue = false;
         child.has_failed_permanently = false;
+        child.has_declined = false;
         child.awaits_deleted = false;
         let generation = child.generation;
         let timeout = child.spec.start_timeout;
@@ -160,6 +161,7 @@ impl<H, R: Reason> Machine<H, R> {
             _ => return,
         }
 
+        child.has_declined = true;
         let id = child.spec.id.clone();
         // The successor is read now, because the child may be removed below.
         let later = self.children.later(key);

@@ -313,6 +313,7 @@ impl Core {
 
     /// Counts a report of the machine, adds the child's path, and publishes it as a tree event.
     fn report(&mut self, cell: &SupervisorCell, child: ChildKey, report: Report<ExitReason>) {
+        let is_stopping = self.machine.stop_cause().is_some();
         let Some(entry) = self.machine.handle_mut(child) else {
             return;
         };
@@ -333,6 +334,11 @@ impl Core {
             | Report::StoppedBadly { reason, .. } => self.outcomes.exits.note(reason),
             Report::Escalated { .. } => self.outcomes.escalations += 1,
             _ => {}
+        }
+
+        // A dynamic supervisor removes the children that it does not restart.
+        if !cell.is_dynamic() && !is_stopping && !matches!(report, Report::Started { .. }) {
+            cell.incomplete.add(cell);
         }
 
         // Later reports and the supervisor's own exit refer to what is recorded here.
