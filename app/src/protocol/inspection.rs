@@ -81,6 +81,9 @@ pub(crate) struct Listed {
     pub(crate) content: Option<String>,
     /// The paused name that holds an activity. It can be an alias of its function.
     pub(crate) pause: Option<String>,
+    /// The stored name of a timer, or of the timer that awaits the reply to a message.
+    #[serde(skip)]
+    pub(crate) timer_name: Option<String>,
 }
 
 impl Listed {
@@ -102,6 +105,23 @@ impl Listing {
         self.listed.extend(other.listed);
         self.listed.sort_by_key(|listed| (listed.stage, listed.at));
         self.listed.truncate(LISTED_MAX);
+    }
+
+    /// Removes the timers of the requests that `outgoing` lists, whose rows then show the timeouts.
+    /// A timer that has failed stays, because it needs its own actions.
+    pub(crate) fn merge_into_requests(&mut self, outgoing: &mut Self) {
+        let before = self.listed.len();
+        self.listed.retain(|timer| {
+            let mut is_merged = false;
+            for message in &mut outgoing.listed {
+                if timer.stage == Stage::Waiting && message.timer_name == timer.timer_name {
+                    message.timeout_at = (!timer.is_never_due).then_some(timer.at);
+                    is_merged = true;
+                }
+            }
+            !is_merged
+        });
+        self.total -= before - self.listed.len();
     }
 }
 

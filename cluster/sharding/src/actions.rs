@@ -69,6 +69,7 @@ fn report(weak: &Weak<Shared>, path: &str) -> Action {
         let result = upgrade(&weak).map(|shared| report::report(&shared).to_string());
         async move { result }
     })
+    .read_only()
 }
 
 /// For the dashboard: one line for each range, with its owner, a tab, and the previous owner if the
@@ -96,7 +97,9 @@ fn locate(weak: &Weak<Shared>, path: &str, kind: &str) -> Action {
         let result = upgrade(&weak).and_then(|shared| find(&shared, &name, &order.value));
         async move { result }
     };
-    Action::new(format!("{path}/{kind}"), "locate", effect, locate).input("the key", "")
+    Action::new(format!("{path}/{kind}"), "locate", effect, locate)
+        .input("the key", "")
+        .read_only()
 }
 
 fn find(shared: &Shared, kind: &str, key: &str) -> Result<String, Failure> {

@@ -158,10 +158,14 @@ impl SupervisorCell {
         let parent = Tree { cell };
         let offered = offers(facts).into_iter().map(|(verb, effect)| {
             let parent = parent.clone();
-            Action::new(path.clone(), verb.name(), effect, move |_| {
+            let action = Action::new(path.clone(), verb.name(), effect, move |_| {
                 let parent = parent.clone();
                 async move { parent.carry_out(verb, key).await }
-            })
+            });
+            match verb {
+                Verb::Stop | Verb::StopWithGroup => action.destructive(),
+                Verb::Start | Verb::Restart => action,
+            }
         });
         offered.collect()
     }

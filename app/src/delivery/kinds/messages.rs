@@ -15,8 +15,8 @@ use crate::protocol::inspection::Listed;
 #[cfg(feature = "postgres")]
 use crate::protocol::sql_inbox::DeferredDecoder;
 use crate::protocol::{
-    Answer, Answered, Cause, CauseId, Envelope, Lineage, Message, Origin, Progress, Record, Report,
-    ReturnAddress, Sent, Tag, command_name, envelope, failure, internal,
+    Answer, Answered, Cause, CauseId, Envelope, Lineage, Message, Origin, Part, Progress, Record,
+    Report, ReturnAddress, Sent, Tag, command_name, envelope, failure, internal,
 };
 use crate::scheduler::{Pending, Policy, Round, Terms};
 use crate::supervision::has_type_of;
@@ -60,7 +60,9 @@ impl Work for MessageWork {
         listed.to = Some(record.order.into());
         listed.name = command_name(&message.command).into();
         listed.set_trace(message.trace);
-        ReturnAddress::take(&mut message.command);
+        let address = ReturnAddress::take(&mut message.command);
+        let of_request = address.filter(|address| !matches!(address.part, Part::Bulk(_)));
+        listed.timer_name = of_request.map(|address| internal(&address.timer));
         listed.payload = Some(message.command.clone());
         Ok(Some(message.command))
     }

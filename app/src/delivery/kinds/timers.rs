@@ -78,6 +78,7 @@ impl Work for TimerWork {
         let timer = TimerSet::of_envelope(record)?;
         listed.name = command_name(&timer.command()).into();
         listed.timer = Some(ActivityTimer::shown(&timer.name));
+        listed.timer_name = Some(timer.name.to_string());
         listed.period_ms = timer.period_ms;
         listed.is_never_due = timer.activity.is_some()
             && is_endless(Duration::from_millis(timer.delay_ms.unwrap_or(0)));

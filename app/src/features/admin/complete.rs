@@ -21,7 +21,9 @@ pub(super) fn action(shared: Arc<Shared>, queue: String) -> Action {
     let effect = "Ends an activity as if its function had returned this result. A running attempt \
                   is interrupted, but may still take effect.";
     let act = move |order| request(shared.clone(), queue.clone(), order);
-    Action::new(path, "complete", effect, act).input(INPUT, "")
+    Action::new(path, "complete", effect, act)
+        .input(INPUT, "")
+        .destructive()
 }
 
 async fn request(

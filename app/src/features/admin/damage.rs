@@ -30,13 +30,16 @@ fn add_actions(wiring: &Wiring) {
         let accepts = "Continues without the writes whose rows are missing from the database.";
         let discard = move |order: ActionOrder| discard(shared.clone(), order.value);
         Some(vec![
-            Action::new(path.clone(), "discard-damaged", discards, discard).input(
-                "the journal that the error names, such as 17/idempotency",
-                "",
-            ),
+            Action::new(path.clone(), "discard-damaged", discards, discard)
+                .destructive()
+                .input(
+                    "the journal that the error names, such as 17/idempotency",
+                    "",
+                ),
             Action::new(path, "accept-loss", accepts, move |_| {
                 accept_loss(other.clone())
-            }),
+            })
+            .destructive(),
         ])
     });
 }

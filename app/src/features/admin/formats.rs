@@ -193,10 +193,13 @@ pub(crate) fn actions(admin: &Arc<Admin>) -> [Action; 5] {
             "status",
             "Shows the format level, and the progress of a migration.",
             false,
-        ),
+        )
+        .read_only(),
         action("progress", "", false).for_programs(),
         progress.for_programs(),
-        action("upgrade", upgrades, true),
-        action("upgrade-ignoring", upgrades, true).input("the members that never run this app", ""),
+        action("upgrade", upgrades, true).destructive(),
+        action("upgrade-ignoring", upgrades, true)
+            .input("the members that never run this app", "")
+            .destructive(),
     ]
 }

@@ -72,7 +72,8 @@ pub(super) fn actions(admin: &Arc<Admin>) -> [Action; 3] {
         action(admin, "quarantine", "forget", forgets, |admin, id| {
             release(admin, id, true)
         })
-        .input(input, ""),
+        .input(input, "")
+        .destructive(),
     ]
 }
 

@@ -139,10 +139,12 @@ impl QueueActions {
             }),
             Action::new(path.clone(), "retry-one", retries_one, retry_one)
                 .input("an ID from the list", ""),
-            Action::new(path, "discard", discards, discard).input(
-                "an ID from the list, all, loop:ID, or entities/TYPE/KEY",
-                "",
-            ),
+            Action::new(path, "discard", discards, discard)
+                .destructive()
+                .input(
+                    "an ID from the list, all, loop:ID, or entities/TYPE/KEY",
+                    "",
+                ),
         ]
         .into_iter()
         .chain(complete)

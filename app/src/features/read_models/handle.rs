@@ -223,6 +223,7 @@ impl ReadModel {
                 Ok("the read model was emptied and is being rebuilt".to_owned())
             }
         })
+        .destructive()
     }
 }
 

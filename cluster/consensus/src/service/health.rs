@@ -49,6 +49,8 @@ fn problem(voter: Option<&Voter>) -> Option<HealthProblem> {
     if let Some(disk) = status.disk {
         return Some(degraded("the voter cannot write its log to disk").with_detail(disk));
     }
-    let no_majority = status.no_majority;
-    no_majority.map(|_| degraded("the voter cannot reach a majority"))
+    status.no_majority?;
+    let detail = "without a majority of the voters, the Raft store accepts no write, and no work \
+                  moves off a lost node; start the lost voters, or restore their network";
+    Some(degraded("the voter cannot reach a majority").with_detail(detail))
 }

@@ -82,6 +82,7 @@ fn retire(weak: &Weak<Inner>) -> Action {
             })
         })
     })
+    .destructive()
 }
 
 /// Creates the action that reloads the node's file. Its description previews the changes. That is
@@ -136,11 +137,14 @@ fn down(weak: &Weak<Inner>, member: &MemberInfo) -> Option<Action> {
          process is restarted. Do this only if you know that its process has stopped or will be stopped."
     );
     let path = format!("member/{name}");
-    Some(Action::new(path, "down", effect, move |_| {
-        let name = name.clone();
-        whole(weak.clone(), async move |node| {
-            node.agent.down(&name).await?;
-            Ok("was declared down by an operator".into())
+    Some(
+        Action::new(path, "down", effect, move |_| {
+            let name = name.clone();
+            whole(weak.clone(), async move |node| {
+                node.agent.down(&name).await?;
+                Ok("was declared down by an operator".into())
+            })
         })
-    }))
+        .destructive(),
+    )
 }

@@ -73,6 +73,8 @@ pub struct ActionInput {
     pub label: String,
     /// The current value.
     pub now: String,
+    /// Whether the value may be empty; see [`Action::optional_input`].
+    pub is_optional: bool,
 }
 
 /// An operator action that is currently available for one component of a system.
@@ -92,6 +94,8 @@ pub struct Action {
     pub is_for_programs: bool,
     /// Whether the action changes nothing; see [`read_only`](Self::read_only).
     pub is_read_only: bool,
+    /// Whether the action can lose data or end a service; see [`destructive`](Self::destructive).
+    pub is_destructive: bool,
     act: Arc<Act>,
     home: Home,
 }
@@ -118,6 +122,7 @@ impl Action {
             input: None,
             is_for_programs: false,
             is_read_only: false,
+            is_destructive: false,
             act: Arc::new(move |order| Box::pin(act(order))),
         }
     }
@@ -127,7 +132,25 @@ impl Action {
         self.input = Some(ActionInput {
             label: label.into(),
             now: now.to_string(),
+            is_optional: false,
         });
+        self
+    }
+
+    /// Lets the action take a value, which the operator may leave empty.
+    pub fn optional_input(mut self, label: impl Into<String>) -> Self {
+        self.input = Some(ActionInput {
+            label: label.into(),
+            now: String::new(),
+            is_optional: true,
+        });
+        self
+    }
+
+    /// Marks the action as one that can lose data, end a service, or not be undone. The dashboard
+    /// lists such actions apart from the others.
+    pub fn destructive(mut self) -> Self {
+        self.is_destructive = true;
         self
     }
 

@@ -87,9 +87,10 @@ pub fn entity_actions<O: Operations>(admin: &Weak<O>, kind: &str) -> [Action; 5]
     let erase = move |admin, key| delete(admin, name.clone(), key);
     let erase = action(admin, (&path, "delete", effect), erase);
     [
-        list("keys", Page::into_text).input("nothing, or the last key of the previous page", ""),
+        list("keys", Page::into_text)
+            .optional_input("nothing, or the last key of the previous page"),
         show("events", Page::into_text).input("its key", ""),
-        erase.input("its key", ""),
+        erase.input("its key", "").destructive(),
         list("keys.json", Page::into_json).for_programs(),
         show("events.json", Page::into_json).for_programs(),
     ]
@@ -102,6 +103,7 @@ pub fn purge_action<O: Operations>(admin: &Weak<O>, path: &str) -> Action {
         admin.purge().await?;
         Ok("the deleted data has been purged".into())
     })
+    .destructive()
 }
 
 fn action<O: Operations, F>(

@@ -139,7 +139,7 @@ impl Monitor {
         let discards = "Permanently deletes the dead reminders on this node.";
         vec![
             action("retry-dead", retries, "retried", Command::RetryDead),
-            action("discard-dead", discards, "deleted", Command::DiscardDead),
+            action("discard-dead", discards, "deleted", Command::DiscardDead).destructive(),
         ]
     }
 

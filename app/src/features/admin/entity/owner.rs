@@ -96,6 +96,10 @@ async fn read(
     for listing in timers.iter_mut().chain([&mut outgoing]) {
         complete_listing(&shared, &state.holds, &entity, listing);
     }
+    if let Ok(timers) = &mut timers {
+        timers.merge_into_requests(&mut outgoing);
+    }
+
     let running = entity_type.and_then(|entity_type| entity_type.running(key));
     let recovery_error = entity_type.and_then(|entity_type| entity_type.recovery_error(key));
 

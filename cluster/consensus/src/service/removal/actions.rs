@@ -72,9 +72,12 @@ pub(crate) fn register(consensus: &Consensus) {
 
         // The second argument of `input` is the current value, which these actions do not have.
         Some(vec![
-            starting("remove", removes).input("the node's name", ""),
+            starting("remove", removes)
+                .input("the node's name", "")
+                .destructive(),
             starting("replace", replaces)
-                .input("the old name, then the new name if it differs", ""),
+                .input("the old name, then the new name if it differs", "")
+                .destructive(),
             polling.for_programs(),
         ])
     });

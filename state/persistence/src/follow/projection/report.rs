@@ -146,7 +146,11 @@ fn skip(status: &Arc<Status>) -> Option<Action> {
         }
     };
     let action = Action::new(status.path.clone(), "skip-event", effect, act);
-    Some(action.input("the event, as JOURNAL#SEQUENCE", first))
+    Some(
+        action
+            .input("the event, as JOURNAL#SEQUENCE", first)
+            .destructive(),
+    )
 }
 
 fn rebuild(status: &Arc<Status>) -> Action {
@@ -160,4 +164,5 @@ fn rebuild(status: &Arc<Status>) -> Action {
             Ok("the read model was emptied and is being rebuilt".to_owned())
         }
     })
+    .destructive()
 }
