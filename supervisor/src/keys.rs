@@ -83,6 +83,8 @@ pub mod backup_overdue {
 pub mod store {
     pub const WRITABLE: &str = "store_writable";
     pub const DAMAGED_FILES: &str = "store_damaged_files";
+    /// The label that names the store.
+    pub const NAME: &str = "store";
 }
 
 /// The [`ProtectionSnapshot`](treewarden_runtime::protection::ProtectionSnapshot) of a read model.
@@ -135,4 +137,8 @@ pub mod volume_damage {
 /// The metric of the replication lag to other regions.
 pub mod regions_lag {
     pub const METRIC: &str = "regions_lag_seconds";
+    /// The label that names the other region.
+    pub const TO: &str = "to";
+    /// A longer lag is a problem.
+    pub const LATE_SECONDS: f64 = 60.0;
 }

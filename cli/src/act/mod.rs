@@ -220,6 +220,7 @@ fn checked_value(act: &Act, verb: &str, input: &Value) -> Result<String, ActErro
             "{verb} takes no value, but {value:?} was given"
         ))),
         (Some(value), _) => Ok(value.clone()),
+        (None, input) if input["is_optional"] == true => Ok(String::new()),
         (None, input) => Err(ActError::Usage(format!(
             "{verb} needs a value: {}",
             describe(input)

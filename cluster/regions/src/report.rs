@@ -216,7 +216,7 @@ fn register_metrics(system: &System, shared: &Arc<Shared>) {
                 region.resyncs as f64,
             ];
             for (family, value) in families.iter_mut().zip(values) {
-                family.push([("to", name.clone().into())], value);
+                family.push([(keys::regions_lag::TO, name.clone().into())], value);
             }
         }
         Some(families.into())

@@ -24,7 +24,7 @@ use crate::{
         Change, HealthReason, HealthReport, HealthStatus, Misdirected, Problems, Pulse, Readiness,
     },
     history::{History, Point},
-    reading::{Collector, Reading, SHARED_FOR, lag_of},
+    reading::{Collector, Reading, RecentCalls, SHARED_FOR, lag_of},
     requests::Requests,
     verdict::Diagnosis,
 };
@@ -63,6 +63,9 @@ pub(crate) struct Shared {
     collector: Mutex<Collector>,
     latest: tokio::sync::Mutex<Option<Arc<Reading>>>,
     history: Mutex<History>,
+    recent: Mutex<RecentCalls>,
+    /// The paths of the running children that serve probes and dashboards.
+    pub(crate) server_children: Mutex<Vec<Arc<str>>>,
     pub(crate) service: tokio::sync::Mutex<crate::service::Cache>,
     pub(crate) own_report: tokio::sync::Mutex<Option<crate::service::peers::OwnReport>>,
     requests: Mutex<Vec<Requests>>,
@@ -333,6 +336,7 @@ impl Operate {
             .iter()
             .map(Requests::reading)
             .collect();
+        reading.recent = shared.recent.locked().add(&reading);
 
         let events = shared.events.locked();
         reading.events = events.count();
@@ -342,10 +346,16 @@ impl Operate {
         // This also records an event for each protection that has started or stopped blocking.
         shared.note_guards(&reading.protections);
         shared.history.locked().add(Point::of(&reading));
+
+        // The pauses between readings derive from this time, so it includes the health checks.
+        reading.took = reading.instant.elapsed();
         reading
     }
 
-    /// Returns the counters of earlier readings, covering at least the last hour.
+    /// Returns the counters of earlier readings, for at least the last hour.
+    ///
+    /// The history begins when the system is attached. While a dashboard is served, a reading is
+    /// also taken in the background, every five seconds or less often in a large system.
     pub fn history(&self) -> Vec<Point> {
         self.shared.history.locked().points()
     }
@@ -385,9 +395,10 @@ impl Operate {
 
 impl Shared {
     fn new() -> Self {
+        let since = SystemTime::now();
         Self {
             runtime: Handle::current(),
-            since: SystemTime::now(),
+            since,
             events: Mutex::default(),
             readiness: Mutex::new(Readiness::new()),
             problems: Mutex::default(),
@@ -398,7 +409,9 @@ impl Shared {
             pulse: Pulse::default(),
             collector: Mutex::default(),
             latest: tokio::sync::Mutex::default(),
-            history: Mutex::default(),
+            history: Mutex::new(History::starting_at(since)),
+            recent: Mutex::new(RecentCalls::new(Instant::now())),
+            server_children: Mutex::default(),
             service: tokio::sync::Mutex::default(),
             own_report: tokio::sync::Mutex::default(),
             requests: Mutex::default(),

@@ -8,7 +8,9 @@ mod audit;
 mod routes;
 mod runs;
 
-use treewarden_base::task;
+use std::sync::Arc;
+
+use treewarden_base::{sync::MutexExt, task};
 use treewarden_runtime::{Action, ActionOrder, Failure, Severity, System, SystemEvent};
 
 use self::runs::{PROGRESS, Progress};
@@ -38,6 +40,14 @@ pub enum ActError {
         verb: String,
         /// The actions that are available at the path.
         offered: Vec<&'static str>,
+    },
+    /// The action would stop the server of the probes and the dashboard. Nothing was changed.
+    #[error(
+        "refused to stop {path:?}: that would end the probes and the dashboard, and no action could start them again; use `restart`, or stop the process"
+    )]
+    StopsServer {
+        /// The requested path.
+        path: String,
     },
     /// The action ran and failed.
     #[error("{0:#}")]
@@ -87,8 +97,22 @@ impl Operate {
                 [self.snapshot()].into_iter().chain(offered).collect()
             }
             "/" => vec![self.snapshot()],
-            path => system.actions_at(path),
+            path => {
+                let mut offered = system.actions_at(path);
+                offered.retain(|action| !self.stops_server(&action.path, action.verb));
+                offered
+            }
         }
+    }
+
+    /// Returns whether an action stops the child that serves it, or a supervisor above that child.
+    fn stops_server(&self, path: &str, verb: &str) -> bool {
+        let is_at_or_below = |child: &Arc<str>| {
+            let rest = child.strip_prefix(path);
+            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
+        let children = self.shared.server_children.locked();
+        verb == "stop" && path.starts_with('/') && children.iter().any(is_at_or_below)
     }
 
     fn snapshot(&self) -> Action {
@@ -133,6 +157,10 @@ impl Operate {
         mut order: ActionOrder,
         progress: Progress,
     ) -> Result<String, ActError> {
+        if self.stops_server(path, verb) {
+            return Err(ActError::StopsServer { path: path.into() });
+        }
+
         order.by = name_of(&order.by);
         let offered = self.actions(path);
         let Some(action) = offered.iter().find(|action| action.verb == verb) else {
@@ -173,7 +201,8 @@ impl Operate {
                     ("action.done", Severity::Info, format!("{lines} lines"))
                 }
                 Ok(output) => ("action.done", Severity::Info, output.clone()),
-                Err(failure) => ("action.failed", Severity::Warn, format!("{failure:#}")),
+                // The operator gets the error. It is often a typo, and no failure of the service.
+                Err(failure) => ("action.failed", Severity::Info, format!("{failure:#}")),
             };
 
             if result.is_err() {

@@ -107,10 +107,12 @@ async fn offered(
 ) -> Response {
     let one = |action: &Action| {
         let input = action.input.as_ref();
-        let input = input.map(|input| json!({ "label": input.label, "now": input.now }));
+        let input = input.map(|input| {
+            json!({ "label": input.label, "now": input.now, "is_optional": input.is_optional })
+        });
         json!({
             "path": &*action.path, "verb": action.verb, "effect": action.effect, "input": input,
-            "is_read_only": action.is_read_only,
+            "is_read_only": action.is_read_only, "is_destructive": action.is_destructive,
         })
     };
     let actions = operate.actions(&place.path);

@@ -478,7 +478,9 @@ pub fn rules() -> Vec<Rule> {
             "RegionBehind",
             Page,
             5 * MINUTE,
-            series(keys::regions_lag::METRIC).last().above(60.0),
+            series(keys::regions_lag::METRIC)
+                .last()
+                .above(keys::regions_lag::LATE_SECONDS),
             "Replication to another region is more than a minute behind.",
         ),
         rule(

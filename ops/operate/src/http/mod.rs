@@ -28,7 +28,7 @@ use axum::{
     middleware::{from_fn_with_state, map_request},
 };
 use tokio::{runtime::Runtime, sync::watch};
-use treewarden_base::task;
+use treewarden_base::{sync::MutexExt, task};
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::{Child, Shutdown};
 
@@ -70,7 +70,8 @@ pub fn serve(system: &System, listen: impl Into<Listen>) -> io::Result<Server> {
 /// Returns a child that runs the server of [`serve`](fn@serve).
 ///
 /// Add it first, so that it responds while the other children stop. If the child is killed, its
-/// ports are closed before it restarts.
+/// ports are closed before it restarts. An operator can restart it, but cannot stop it or a
+/// supervisor above it, because no action could start it again.
 pub fn child(listen: impl Into<Listen>) -> Child {
     let listen = listen.into();
     let child = Child::task("operate", move |cx| {
@@ -81,21 +82,40 @@ pub fn child(listen: impl Into<Listen>) -> Child {
                 io::ErrorKind::InvalidInput => Failure::permanent(error),
                 _ => error.into(),
             });
-            let server = StopOnDrop(server?);
+            let running = RunningChild::new(server?, cx.system(), cx.path());
             cx.ready();
             cx.cancelled().await;
-            server.0.stop().await;
+            running.server.stop().await;
             Ok::<_, Failure>(())
         }
     });
     child.shutdown(Shutdown::Timeout(2 * DRAIN_TIMEOUT))
 }
 
-struct StopOnDrop(Server);
+/// The server of a [`child`]. It keeps operators from stopping that child, and stops on drop.
+struct RunningChild {
+    server: Server,
+    operate: Operate,
+    path: Arc<str>,
+}
 
-impl Drop for StopOnDrop {
+impl RunningChild {
+    fn new(server: Server, system: &System, path: &str) -> Self {
+        let operate = Operate::attach(system);
+        operate.shared.server_children.locked().push(path.into());
+        Self {
+            server,
+            operate,
+            path: path.into(),
+        }
+    }
+}
+
+impl Drop for RunningChild {
     fn drop(&mut self) {
-        self.0.begin_stop();
+        self.server.begin_stop();
+        let mut paths = self.operate.shared.server_children.locked();
+        paths.retain(|path| *path != self.path);
     }
 }
 
@@ -142,6 +162,7 @@ impl Operate {
             self.system().setups().add(setups);
             let router = self.page(listen.hosts, access, token);
             listeners.push((Connections::new(page, acceptor), router));
+            task::detach_on(runtime.get().handle(), self.clone().keep_history());
         }
 
         // This task runs the health checks periodically, so that the age of a problem does not
@@ -196,8 +217,7 @@ impl Operate {
     /// it behind your authentication. To allow actions, use
     /// [`page_router_for`](Self::page_router_for).
     pub fn page_router(&self, hosts: impl IntoIterator<Item = String>) -> Router {
-        let hosts = hosts.into_iter().map(|host| host.to_ascii_lowercase());
-        self.page(hosts.collect(), Access::ReadOnly, None)
+        self.embedded_page(hosts.into_iter().collect(), Access::ReadOnly)
     }
 
     /// Returns a dashboard like [`page_router`](Self::page_router) that also allows actions.
@@ -209,8 +229,13 @@ impl Operate {
         hosts: impl IntoIterator<Item = String>,
         who: impl Fn(&HeaderMap) -> Option<String> + Send + Sync + 'static,
     ) -> Router {
-        let hosts = hosts.into_iter().map(|host| host.to_ascii_lowercase());
-        self.page(hosts.collect(), Access::Asked(Arc::new(who)), None)
+        self.embedded_page(hosts.into_iter().collect(), Access::Asked(Arc::new(who)))
+    }
+
+    fn embedded_page(&self, hosts: Vec<String>, access: Access) -> Router {
+        task::detach_on(&self.shared.runtime, self.clone().keep_history());
+        let hosts = hosts.iter().map(|host| host.to_ascii_lowercase());
+        self.page(hosts.collect(), access, None)
     }
 }
 

@@ -89,7 +89,7 @@ pub(super) fn audit(system: &str, audit: &Audit) -> Value {
 }
 
 /// Encodes a point as an array: time, handled, crashes, requests, errors, busy milliseconds,
-/// buckets.
+/// buckets, refusals.
 pub(super) fn point(point: &Point) -> Value {
     let busy = point.busy.as_millis() as u64;
     json!([
@@ -100,6 +100,7 @@ pub(super) fn point(point: &Point) -> Value {
         point.errors,
         busy,
         point.buckets,
+        point.refused,
     ])
 }
 

@@ -29,7 +29,7 @@ const EVENTS_MAX: usize = 200;
 /// The maximum length of a search text.
 const TEXT_MAX: usize = 200;
 
-const FILES: [(&str, &str, &str); 8] = [
+const FILES: [(&str, &str, &str); 12] = [
     (
         "/icon.svg",
         "image/svg+xml",
@@ -49,6 +49,26 @@ const FILES: [(&str, &str, &str); 8] = [
         "/page.js",
         "text/javascript; charset=utf-8",
         include_str!("assets/page.js"),
+    ),
+    (
+        "/dom.js",
+        "text/javascript; charset=utf-8",
+        include_str!("assets/dom.js"),
+    ),
+    (
+        "/api.js",
+        "text/javascript; charset=utf-8",
+        include_str!("assets/api.js"),
+    ),
+    (
+        "/verdict.js",
+        "text/javascript; charset=utf-8",
+        include_str!("assets/verdict.js"),
+    ),
+    (
+        "/charts.js",
+        "text/javascript; charset=utf-8",
+        include_str!("assets/charts.js"),
     ),
     (
         "/actions.js",

@@ -17,7 +17,7 @@ use axum::{
     http::{HeaderMap, StatusCode},
     response::{
         IntoResponse, Response,
-        sse::{KeepAlive, Sse},
+        sse::{Event, Sse},
     },
 };
 use futures_util::stream;
@@ -40,9 +40,7 @@ const FIGURES_EVERY: Duration = Duration::from_secs(1);
 /// The minimum interval between reads of the tree.
 const ROWS_EVERY: Duration = Duration::from_secs(2);
 /// The maximum interval between verdicts.
-const VERDICT_EVERY: Duration = Duration::from_secs(5);
-/// The interval of keep-alive comments.
-const COMMENT_EVERY: Duration = Duration::from_secs(15);
+const VERDICT_EVERY: Duration = Duration::from_secs(2);
 
 static VIEWERS: AtomicUsize = AtomicUsize::new(0);
 
@@ -85,19 +83,18 @@ pub(super) async fn stream(
 
     // The stream owns the permit, which is therefore released when the browser disconnects.
     let updates = stream::unfold((viewer, permit), async |(mut viewer, permit)| {
-        let mut sections = viewer.next().await;
-        // This loop does not spin, because each call after the first sleeps for a tick.
-        while sections.is_empty() {
-            sections = viewer.next().await;
-        }
-        let event = axum::response::sse::Event::default()
-            .id(viewer.cursor.to_string())
-            .data(Value::from(sections).to_string());
+        // Each call after the first sleeps for a tick. The comment tells the browser that its data is
+        // still current. A timer could send one even while the readings hang.
+        let sections = viewer.next().await;
+        let event = if sections.is_empty() {
+            Event::default().comment("")
+        } else {
+            let event = Event::default().id(viewer.cursor.to_string());
+            event.data(Value::from(sections).to_string())
+        };
         Some((Ok::<_, Infallible>(event), (viewer, permit)))
     });
-
-    let comment = KeepAlive::new().interval(COMMENT_EVERY);
-    Sse::new(updates).keep_alive(comment).into_response()
+    Sse::new(updates).into_response()
 }
 
 /// The state of one open dashboard.

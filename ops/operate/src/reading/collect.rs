@@ -9,8 +9,9 @@ use tokio::runtime::Handle;
 use treewarden_runtime::{Criticality, DeadLetterReason, NodeReading, System};
 
 use super::{
-    Census, ClusterNode, ProcessReading, Reading, WorkersReading,
+    Calls, Census, ClusterNode, ProcessReading, Reading, WorkersReading,
     groups::{Found, Groups},
+    progress::Backlogs,
 };
 
 /// The prefix of a cluster node's path.
@@ -27,6 +28,7 @@ fn seen(node: &NodeReading, prefix: &str) -> (String, String) {
 #[derive(Default)]
 pub(crate) struct Collector {
     groups: Groups,
+    backlogs: Backlogs,
 }
 
 impl Collector {
@@ -38,6 +40,7 @@ impl Collector {
 
         let mut groups = Found::default();
         let mut census = Census::default();
+        let mut backlogs = Backlogs::default();
         let mut nodes: Vec<ClusterNode> = Vec::new();
         // A slice has some of the children of one parent. It comes after the slice that lists that
         // parent.
@@ -69,9 +72,11 @@ impl Collector {
                     slice.nodes.retain(|node| !is_node(node));
                     groups.add(&slice);
                     census.add(&slice);
+                    backlogs.add(&slice, &self.backlogs, instant);
                 }
             }
         }
+        self.backlogs = backlogs;
 
         let classes = [
             Criticality::Sheddable,
@@ -83,11 +88,11 @@ impl Collector {
             classes.map(|class| (reason, class, letters.count_of(reason, class)))
         });
 
-        // `Operate::read_now` fills in the requests, the health and the event counts.
-        let mut reading = Reading {
+        // `Operate::read_now` fills in the requests, the recent calls, the health and the event counts.
+        Reading {
             at,
             instant,
-            took: Duration::ZERO,
+            took: instant.elapsed(),
             system: Arc::from(system.name()),
             groups: self.groups.update(groups),
             nodes,
@@ -103,8 +108,8 @@ impl Collector {
             workers: Some(WorkersReading::take(runtime, lag)),
             process: ProcessReading::take(),
             census,
-        };
-        reading.took = instant.elapsed();
-        reading
+            recent: Calls::default(),
+            stuck: self.backlogs.stuck(instant),
+        }
     }
 }

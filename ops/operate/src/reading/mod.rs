@@ -6,6 +6,7 @@ mod census;
 mod collect;
 mod groups;
 mod process;
+mod progress;
 mod workers;
 
 use std::{
@@ -23,6 +24,7 @@ use crate::requests::RequestsReading;
 pub(crate) use census::Census;
 pub(crate) use collect::Collector;
 pub use process::ProcessReading;
+pub(crate) use progress::{Backlog, Calls, RecentCalls};
 pub use workers::WorkersReading;
 pub(crate) use workers::lag_of;
 
@@ -68,6 +70,10 @@ pub struct Reading {
     /// The operating system's metrics for this process, on Linux.
     pub process: Option<ProcessReading>,
     pub(crate) census: Census,
+    /// The calls of about the last 30 seconds.
+    pub(crate) recent: Calls,
+    /// The mailboxes without progress, by the path of their actor.
+    pub(crate) stuck: Vec<(Arc<str>, Backlog)>,
 }
 
 /// A cluster node in this process, and its view of the membership.
@@ -168,5 +174,7 @@ pub(crate) fn nothing() -> Reading {
         workers: None,
         process: None,
         census: Census::default(),
+        recent: Calls::default(),
+        stuck: Vec::new(),
     }
 }

@@ -145,11 +145,9 @@ impl Whole {
             } else if findings.len() < FINDINGS_MAX {
                 let mut finding = finding.clone();
                 finding["nodes"] = json!([node]);
-                // Only the first finding is shown with effects.
-                if findings
-                    .first()
-                    .is_none_or(|root| root["path"] != finding["caused_by"])
-                {
+                // An effect is shown below its cause, which this node may not report.
+                let is_cause = |known: &Value| known["path"] == finding["caused_by"];
+                if !findings.iter().any(is_cause) {
                     finding["caused_by"] = Value::Null;
                 }
                 findings.push(finding);

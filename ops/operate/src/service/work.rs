@@ -9,8 +9,7 @@ use super::{
     ROWS_MAX, count, label, samples, values,
     whole::{Row, highest},
 };
-use crate::Reading;
-use crate::keys;
+use crate::{Reading, keys, verdict::LATE_SECONDS};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -23,6 +22,8 @@ pub(super) struct Queue {
     running: u64,
     /// The age of the oldest delivery that is due, in seconds, if the component reports it.
     lag: Option<f64>,
+    /// Whether the lag is a problem.
+    is_late: bool,
     failing: u64,
     dead_letters: u64,
 }
@@ -51,6 +52,7 @@ impl Row for Queue {
         self.pending += other.pending;
         self.running += other.running;
         self.lag = highest(self.lag, other.lag);
+        self.is_late |= other.is_late;
         self.failing += other.failing;
         self.dead_letters += other.dead_letters;
     }
@@ -88,12 +90,14 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
         .collect();
     let of_apps = app_queues.into_iter().map(|(app, name)| {
         let labels = [(keys::app_queue::APP, app), (keys::app_queue::QUEUE, name)];
+        let lag = values(reading, keys::app_queue::OLDEST_SECONDS, &labels).reduce(f64::max);
         Queue {
             name: name.to_owned(),
             path: format!("app/{app}/{name}"),
             pending: count(reading, keys::app_queue::PENDING, &labels),
             running: count(reading, keys::app_queue::ACTIVITY_RUNNING, &labels),
-            lag: values(reading, keys::app_queue::OLDEST_SECONDS, &labels).reduce(f64::max),
+            lag,
+            is_late: lag.is_some_and(|lag| lag >= LATE_SECONDS),
             failing: count(reading, keys::app_queue::STUCK, &labels),
             dead_letters: count(reading, keys::app_queue::DEAD_LETTERS, &labels),
         }
@@ -112,9 +116,10 @@ pub(super) fn queues(reading: &Reading) -> Vec<Queue> {
                 keys::entities::REMINDERS,
                 &[(keys::entities::TYPE, name)],
             ),
-            // Reminders have no metrics for the next three fields.
+            // Reminders have no metrics for the next four fields.
             running: 0,
             lag: None,
+            is_late: false,
             failing: 0,
             dead_letters: count(
                 reading,

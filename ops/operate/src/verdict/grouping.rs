@@ -55,7 +55,12 @@ pub(super) fn grouped(mut findings: Vec<Finding>, reading: &Reading) -> Vec<Find
     {
         finding.caused_by = Some(root.path.clone());
     }
-    findings.sort_by_key(|finding| (!is_lost(finding), finding.caused_by.is_none()));
+
+    // If the loss costs the Raft store its majority, that is the worst news, and comes first.
+    findings.sort_by_key(|finding| {
+        let is_of_store = layer(finding) == Some(Layer::Consensus);
+        (!is_of_store, !is_lost(finding), finding.caused_by.is_none())
+    });
     findings
 }
 
@@ -76,7 +81,7 @@ fn sort_layers(findings: &mut [Finding]) {
 
 fn may_explain(root: &Finding, finding: &Finding) -> bool {
     let delay_max = match layer(finding) {
-        None | Some(Layer::Membership) => return false,
+        None | Some(Layer::Membership | Layer::Consensus) => return false,
         Some(Layer::Application) => EFFECT_DELAY_MAX,
         Some(_) => Duration::MAX,
     };

@@ -2,14 +2,17 @@
 //!
 //! It is a pure function of events, metrics and health. A root cause precedes its consequences.
 
+mod calls;
 mod figures;
 mod grouping;
+mod storage;
 #[cfg(test)]
 mod tests;
 mod trouble;
 
 use std::{sync::Arc, time::SystemTime};
 
+pub(crate) use self::calls::LATE_SECONDS;
 use crate::{Event, HealthReport, HealthStatus, Reading};
 
 /// The maximum number of findings.
@@ -89,7 +92,10 @@ impl Diagnosis {
                 .iter()
                 .any(|why| why.problem.is_some() && *why.path == *path)
         };
-        let from_metrics = figures::findings(reading, now).into_iter();
+        let from_metrics = figures::findings(reading, now)
+            .into_iter()
+            .chain(storage::findings(reading))
+            .chain(calls::stuck_work(reading, now));
         others.extend(from_metrics.filter(|finding| !has_problem(&finding.path)));
         if ready.status == HealthStatus::Down {
             // A reason for being unready is added only for a path that has no finding in `others`.
@@ -98,16 +104,14 @@ impl Diagnosis {
 
         findings.extend(others);
         findings.extend(health_problems(ready, false, now));
+        // Failed calls are the symptom, so they follow the problems that may cause them.
+        findings.extend(calls::failed_calls(reading));
         let mut findings = grouping::grouped(findings, reading);
         findings.truncate(FINDINGS_MAX);
 
         // Without a current problem, the diagnosis shows the most recent past failure.
         let last = if findings.is_empty() {
-            events
-                .iter()
-                .rev()
-                .find(|event| event.is_trouble())
-                .cloned()
+            events.iter().rev().find(|event| is_failure(event)).cloned()
         } else {
             None
         };
@@ -126,6 +130,11 @@ impl Diagnosis {
             .filter_map(|finding| finding.since)
             .min()
     }
+}
+
+/// Returns whether an event is a failure of the service. An action that was refused is not.
+fn is_failure(event: &Event) -> bool {
+    event.is_trouble() && !event.kind.starts_with("action.")
 }
 
 /// Returns the findings for the problems that block readiness, or for those that do not.
@@ -158,12 +167,18 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
     findings.collect()
 }
 
-/// Returns the command that runs an action, unless a shell would interpret some of its characters.
+/// Returns the command that runs an action, unless its path cannot be quoted for a shell.
 fn command(path: &str, verb: &str) -> Option<String> {
-    let is_plain =
-        |character: char| character.is_ascii_alphanumeric() || "/-_.".contains(character);
-    (verb.chars().chain(path.chars()).all(is_plain))
-        .then(|| format!("treewarden act {path} {verb}"))
+    let is_plain = |text: &str| {
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "/-_.".contains(c);
+        text.chars().all(is_plain)
+    };
+    if !is_plain(verb) || path.contains(|c: char| c.is_control() || "'\\".contains(c)) {
+        return None;
+    }
+
+    let quote = if is_plain(path) { "" } else { "'" };
+    Some(format!("treewarden act {quote}{path}{quote} {verb}"))
 }
 
 /// Returns the reasons for being unready that no other finding covers.

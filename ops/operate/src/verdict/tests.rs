@@ -275,3 +275,24 @@ fn lost_node_comes_before_the_problems_that_it_may_explain() {
     // The problems of this report start at the time of the verdict.
     assert_eq!(findings(&scene, 4000)[4], "projection/totals");
 }
+
+#[test]
+fn queue_is_a_problem_once_a_delivery_is_a_minute_late() {
+    use crate::keys::app_queue;
+
+    let paths = |oldest_seconds: f64| {
+        let labels = [
+            (app_queue::APP, "shop".into()),
+            (app_queue::QUEUE, "timers".into()),
+        ];
+        let age = treewarden_runtime::MetricFamily::gauge(app_queue::OLDEST_SECONDS, "");
+        let mut reading = reading(0);
+        reading.parts.push(age.sample(labels, oldest_seconds));
+
+        let findings = Scene::default().verdict_with(0, &reading).findings;
+        Vec::from_iter(findings.iter().map(|finding| finding.path.to_string()))
+    };
+
+    assert_eq!(paths(59.0), [""; 0]);
+    assert_eq!(paths(60.0), ["app/shop/timers"]);
+}

@@ -11,7 +11,7 @@ use std::{
 
 use treewarden_runtime::Severity;
 
-use super::Finding;
+use super::{Finding, is_failure};
 use crate::{Event, Reading, keys};
 
 /// Only crashes within this time count toward a crash loop.
@@ -44,7 +44,7 @@ impl<'e> Course<'e> {
             {
                 *self = Self::default();
             }
-            _ if event.is_trouble() => self.note_trouble(event),
+            _ if is_failure(event) => self.note_trouble(event),
             _ => {}
         }
     }

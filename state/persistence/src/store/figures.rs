@@ -74,7 +74,8 @@ impl Store {
         damaged_files: u64,
     ) -> [MetricFamily; 2] {
         let gauge = |name, help, value| {
-            MetricFamily::gauge(name, help).sample([("store", store.to_owned().into())], value)
+            let labels = [(keys::store::NAME, store.to_owned().into())];
+            MetricFamily::gauge(name, help).sample(labels, value)
         };
         [
             gauge(

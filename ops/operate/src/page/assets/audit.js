@@ -14,19 +14,19 @@ function auditFinding(it) {
 }
 
 async function audit() {
-  if (document.hidden || Date.now() - auditedAt < AUDIT_EVERY) return;
+  if (document.hidden || !$("#login").hidden || Date.now() - auditedAt < AUDIT_EVERY) return;
   auditedAt = Date.now();
-  const answer = await api("audit");
-  if (!answer?.ok) {
+  const { findings, left_out: more, error } = await api("audit");
+  if (error) {
     auditedAt = 0;
     return;
   }
-  const { findings, left_out: more } = await answer.json();
+
   const all = findings.length + more;
   $("#audit").hidden = !all;
   $("#audit summary").textContent = all === 1 ? "1 audit finding" : `${count(all)} audit findings`;
   const rest = more ? make("p", { class: "quiet" }, `and ${count(more)} more findings of the same rules`) : "";
-  $("#audit div").replaceChildren(...findings.map(auditFinding), rest);
+  update($("#audit div"), ...findings.map(auditFinding), rest);
 }
 
 document.addEventListener("visibilitychange", audit);

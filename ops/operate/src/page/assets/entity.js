@@ -1,13 +1,22 @@
 "use strict";
 // The page of one entity. `make` escapes all text. Content is loaded by an action, and is not kept.
 
-/** The type and the key in the address, or null. */
+/** The page refreshes this often. After a slow report, it waits for this multiple of that time. */
+const [REFRESH_EVERY, REFRESH_FACTOR] = [2e3, 4];
+
+/**
+ * The open page, or null. It has the entity's `type` and `key`, the latest `report`, and the
+ * `operator` in whose name it loads the content, if they have asked for that.
+ */
 let entity = null;
 let entityRequests = 0;
+let refreshTimer = 0;
+/** The element of the overview that gets the focus back when the page is left. */
+let entityOpener = null;
 
 function entityLink(address) {
   const [type, key] = address.split(/\/(.*)/s);
-  return make("a", { href: linkTo({ type, key }) }, make("bdi", {}, address));
+  return make("a", { href: linkTo({ type, key }) }, `${type}/`, exactKey(key ?? ""));
 }
 
 /** Turns the receivers and the owners of timers that an error names into links. */
@@ -18,53 +27,82 @@ function withEntityLinks(text) {
 /** Shows the page if the address names an entity, and the overview otherwise. */
 function openEntity() {
   const wanted = new URLSearchParams(location.hash.slice(1));
+  const wasOpen = entity != null;
+  if (!wasOpen) entityOpener = document.activeElement;
   entity = wanted.has("type") && wanted.has("key") ? { type: wanted.get("type"), key: wanted.get("key") } : null;
+
   $("main").classList.toggle("of-entity", entity != null);
-  $("#entity").replaceChildren(...(entity ? [entityHead(), make("p", { class: "quiet" }, "Loading …")] : []));
-  if (entity) scrollTo(0, 0);
+  $("#entity").replaceChildren(...(entity ? [entityHead(), quiet("Loading …")] : []));
+  if (entity) {
+    scrollTo(0, 0);
+    focusOn($("#entity h2"), { preventScroll: true });
+  } else if (wasOpen) {
+    entityOpener.focus();
+  }
   loadEntity();
 }
 
+/** Loads the report, and keeps doing so while the page is open and visible. */
 async function loadEntity() {
   const request = ++entityRequests;
-  if (!entity) return;
-  const response = await api(`entity/status?${new URLSearchParams(entity)}`);
-  const report = await response?.json().catch(() => null);
+  clearTimeout(refreshTimer);
+  if (!entity || document.hidden || !$("#login").hidden) return;
+
+  const began = Date.now();
+  const report = await currentReport(entity);
   if (request !== entityRequests) return;
-  if (report?.problems) return showEntity(report);
-  const error = make("p", { class: "error", role: "alert" }, report?.error ?? "The process did not respond.");
-  $("#entity").replaceChildren(entityHead(), make("section", {}, error));
+  if (!report.error) entity.report = report;
+  showEntity(entity.report, report.error);
+  refreshTimer = setTimeout(loadEntity, Math.max(REFRESH_EVERY, REFRESH_FACTOR * (Date.now() - began)));
 }
 
-function button(text, onclick) {
-  return Object.assign(make("button", { type: "button" }, text), { onclick });
+/** Fetches a report. Each load of the content is recorded, so that happens only after a change. */
+async function currentReport({ type, key, report, operator }) {
+  const status = await api(`entity/status?${new URLSearchParams({ type, key })}`);
+  if (status.error || !operator) return status;
+  if (report?.has_content && withoutContent(report) === withoutContent(status)) return { ...report, at: status.at, running: status.running && { ...status.running, content: report.running.content } };
+
+  const result = await perform({ path: `entities/${type}`, verb: "inspect", value: key }, operator);
+  return result.error ? result : JSON.parse(result.done);
 }
 
-const actionButtons = (actions) => make("span", { class: "buttons" },
-  ...actions.map((action) => button(action.verb.replace("-one", " now"), () => openAction(action, () => void loadEntity()))));
+/** Returns the text of a report without its content, and without what changes merely with time. */
+function withoutContent(report) {
+  const omit = (name, value) => ["content", "current", "has_content", "elapsed_ms"].includes(name) ? undefined : value;
+  return JSON.stringify({ ...report, at: null }, omit);
+}
 
-function showContent() {
-  const wanted = entity;
-  openAction({ path: `entities/${wanted.type}`, verb: "inspect", value: wanted.key }, (report) => {
-    dialog.close();
-    if (wanted === entity) {
-      entityRequests++;
-      showEntity(JSON.parse(report));
+function actionButtons(actions) {
+  const actionButton = (action) => button(action.verb.replace("-one", " now"), () => openAction(action, () => void loadEntity()), { "data-key": action.verb });
+  return make("span", { class: "buttons" }, ...actions.map(actionButton));
+}
+
+function toggleContent() {
+  const page = entity;
+  if (page.operator) {
+    page.operator = null;
+    return loadEntity();
+  }
+
+  openAction({ path: `entities/${page.type}`, verb: "inspect", value: page.key }, (report, operator) => {
+    Object.assign(page, { operator, report: JSON.parse(report) });
+    if (page === entity) {
+      showEntity(page.report);
+      loadEntity();
     }
-    return true;
+    return [];
   });
 }
 
 function entityHead(report) {
   return make("div", { class: "head" }, make("a", { href: linkTo({}) }, "← Overview"),
-    make("h2", {}, `${entity.type}/`, make("bdi", {}, report?.key ?? entity.key)),
-    report && make("p", { class: "quiet" }, "read ", make("span", { "data-since": Date.now() }), " ago"),
-    make("span", { class: "buttons" }, button("Refresh", loadEntity), report && !report.has_content ? button("Show content", showContent) : null));
+    make("h2", {}, `${entity.type}/`, exactKey(report?.key ?? entity.key)),
+    report && quiet(`read at ${clock(report.at)}`),
+    make("span", { class: "buttons" }, button("Refresh", loadEntity), report && button(entity.operator ? "Hide content" : "Show content", toggleContent)));
 }
 
-const quiet = (...text) => make("p", { class: "quiet" }, ...text);
 const contentOf = (it) => it.content ? make("pre", {}, it.content) : null;
-const item = (title, actions, ...details) => make("li", {}, make("div", { class: "head" }, make("p", {}, ...title), actions && actionButtons(actions)), ...details);
+const item = (title, actions, ...details) => make("li", { "data-key": actions?.[0]?.value }, make("div", { class: "head" }, make("p", {}, ...title), actions && actionButtons(actions)), ...details);
 
 /** Returns a section. Its items are null if they could not be read. */
 function part(id, title, items, note) {
@@ -76,8 +114,8 @@ function deliveries(report, id, title) {
   const listing = report[id];
   const items = listing?.listed.map((it) => {
     const peer = it.timer != null ? ["by the timer ", make("bdi", {}, it.timer)] : id === "incoming" ? ["from ", entityLink(it.from)] : ["to ", it.to ? entityLink(it.to) : it.queue];
-    const age = report.at - it.at;
-    const time = it.timer == null ? `sent ${span(age)} ago` : it.is_never_due ? "waits for a reply, without a timeout" : age > 0 ? `due ${span(age)} ago` : `due in ${span(-age)}`;
+    const elapsed = report.at - it.at;
+    const time = it.timer == null ? `sent ${span(elapsed)} ago` : it.is_never_due ? "waits for a reply, without a timeout" : elapsed > 0 ? `due ${span(elapsed)} ago` : `due in ${span(-elapsed)}`;
     const facts = [time, it.period_ms && `every ${duration(it.period_ms / 1000)}`, it.schedule && `cron ${it.schedule}`, it.attempts && plural(it.attempts, "attempt"), it.progress_at && `last progress ${span(report.at - it.progress_at)} ago`, it.counts, `ID ${it.id}`, it.trace && `trace ${it.trace}`];
     const retries = [it.attempts_left && `${plural(it.attempts_left, "attempt")} left`, it.next_at && `next attempt in ${span(Math.max(it.next_at - report.at, 0))}`,
       it.timeout_at && `times out in ${span(Math.max(it.timeout_at - report.at, 0))}`, it.idempotency_key && `idempotency key ${it.idempotency_key}`,
@@ -119,36 +157,49 @@ function timeline({ history, at }) {
 /** Returns the form for the commands that the program exposes to operators. */
 function callForm({ type, key, commands }) {
   if (!commands?.length) return "";
-  const command = make("select", { name: "command", "aria-label": "Command" }, ...commands.map((it) => make("option", {}, it.name)));
-  const json = make("input", { name: "json", "aria-label": "Arguments, as JSON", autocomplete: "off", spellcheck: "false" });
-  command.onchange = () => json.value = `{${commands[command.selectedIndex].arguments.map((name) => `"${name}": `).join(", ")}}`;
-  command.onchange();
+  const template = (command) => `{${command.arguments.map((name) => `"${name}": `).join(", ")}}`;
+  const form = make("form", {},
+    make("select", { name: "command", "aria-label": "Command" }, ...commands.map((it) => make("option", {}, it.name))),
+    make("input", { name: "json", value: template(commands[0]), "aria-label": "Arguments, as JSON", autocomplete: "off", spellcheck: "false" }),
+    make("button", {}, "call"));
 
-  const form = make("form", {}, command, json, make("button", {}, "call"));
+  form.onchange = ({ target }) => {
+    if (target.name === "command") target.form.json.value = template(commands[target.selectedIndex]);
+  };
   form.onsubmit = (event) => {
     event.preventDefault();
     // The arguments stay text, because JavaScript would round large numbers.
-    const value = `${JSON.stringify(key)} ${JSON.stringify(command.value)} ${json.value}`;
-    openAction({ path: `entities/${type}`, verb: "call", value }, (reply) => {
-      showDialog(`The reply of ${command.value}`, make("pre", { role: "status" }, reply));
+    const { command, json } = Object.fromEntries(new FormData(event.target));
+    const value = `${JSON.stringify(key)} ${JSON.stringify(command)} ${json}`;
+    openAction({ path: `entities/${type}`, verb: "call", value, target: `${quoted(key)} ${command} ${json}` }, (reply) => {
       loadEntity();
-      return true;
+      return [make("p", {}, `The reply of ${command}:`), make("pre", { role: "status" }, reply)];
     });
   };
   return make("section", { id: "entity-call" }, make("div", { class: "head" }, make("h2", {}, "Run a command")), form);
 }
 
-function showEntity(report) {
-  const { problems, gaps, running, stored } = report;
+function entitySummary(report) {
+  const { problems, gaps, stored } = report;
   const isEmpty = stored && !stored.state && !stored.events.length;
   const [kind, title] = problems.length ? ["bad", "▲ Needs attention"] : gaps.length ? ["bad", "▲ Partly unknown"]
     : isEmpty ? [null, "No state or event is stored under this key"] : ["good", "✓ No problem found"];
-  const summary = make("section", { id: "entity-summary", class: kind, role: "status" }, make("h2", {}, title),
+  return make("section", { id: "entity-summary", class: kind, role: "status" }, make("h2", {}, title),
     make("p", {}, [`Owned by ${report.owner}`, `range ${report.range}`, report.activity].filter(Boolean).join(" · ")),
     make("ul", {}, ...problems.map((it) => item([it.text], it.actions)), ...gaps.map((gap) => item([make("b", {}, "Incomplete: "), gap]))));
+}
+
+/** Shows the latest report, if there is one. `error` says why it could not be refreshed. */
+function showEntity(report, error) {
+  const failure = error && make("section", { id: "entity-summary", role: "status" },
+    make("h2", {}, report ? "? This report is stale" : "? No report"), make("p", { class: "error" }, error));
+  if (!report) return update($("#entity"), entityHead(), failure);
+
+  const { running } = report;
   const command = running ? [item([make("b", {}, running.command), ` for ${span(running.elapsed_ms)}`], running.actions, contentOf(running))] : report.activity && [];
-  $("#entity").replaceChildren(entityHead(report), summary, part("running", "Running command", command),
+  update($("#entity"), entityHead(report), failure ?? entitySummary(report), part("running", "Running command", command),
     deliveries(report, "incoming", "Messages to it"), deliveries(report, "outgoing", "Deliveries from it"), deliveries(report, "timers", "Timers"),
     timeline(report), ...storedParts(report), callForm(report), make("section", { id: "entity-actions" }, make("div", { class: "head" }, make("h2", {}, "Other actions"), actionButtons(report.actions))));
-  showAges();
 }
+
+document.addEventListener("visibilitychange", loadEntity);

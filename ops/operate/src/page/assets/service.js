@@ -1,7 +1,7 @@
 "use strict";
 // The views of a stateful service. A view without data is hidden. `make` escapes all text.
 
-/** A delivery or a read model that is this many seconds behind is marked, as by the alert rules. */
+/** A read model that is this many seconds behind is marked, as by the alert rules. */
 const LATE = 300;
 
 /** The nodes that the verdict and the tables cover. */
@@ -26,27 +26,17 @@ function showService(service) {
   showCluster(nodes, shardings, volumes, silent);
   showDirectory(service.directory);
   showBackups(backups);
-  showAges();
 }
 
-/** Replaces only the cells that have changed, so that a button keeps the focus. */
+/** Shows a table whose rows are named by the start of their first cell. */
 function showRows(section, rows) {
   section.hidden = !rows.length;
-  const body = section.querySelector("tbody");
-  while (body.children.length > rows.length) body.lastChild.remove();
-  rows.forEach((cells, index) => {
-    const row = body.children[index] ?? body.appendChild(make("tr"));
-    cells.forEach((cell, column) => {
-      const old = row.children[column];
-      if (!old) row.append(cell);
-      else if (!old.isEqualNode(cell)) old.replaceWith(cell);
-    });
-  });
+  const row = (cells) => make("tr", { "data-key": cells[0].firstChild.textContent || cells[0].textContent }, ...cells);
+  update(section.querySelector("tbody"), ...rows.map(row));
 }
 
 const cell = (kind, ...content) => make("td", { class: kind }, ...content);
 const badge = (text, isWell) => make("span", { class: `state ${isWell ? "running" : "trouble"}` }, text);
-const plural = (number, noun) => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 
 function duration(seconds) {
   if (seconds == null) return "–";
@@ -58,13 +48,10 @@ function duration(seconds) {
 // Entity types.
 
 function showEntities(types) {
-  const select = $("#entities select");
-  const names = types.map((type) => type.name);
-  if (JSON.stringify(names) !== JSON.stringify([...select.options].map((option) => option.value))) {
-    select.replaceChildren(...names.map((name) => make("option", { value: name }, name)));
-  }
-  const hotKey = (type, { key, percent }) => make("button", { type: "button", class: "key", "data-type": type.name, "data-key": key, title: key },
-    make("bdi", {}, key), make("small", {}, `${percent} %`));
+  update($("#entities select"), ...types.map(({ name }) => make("option", { value: name, "data-key": name }, name)));
+
+  const hotKey = (type, { key, percent }) => make("button", { type: "button", class: "key", "data-type": type.name, "data-key": key, title: quoted(key) },
+    exactKey(key), make("small", {}, `${percent} %`));
   showRows($("#entities"), types.map((type) => [
     cell(null, type.name, " ", type.down ? badge(`${count(type.down)} down`) : null,
       type.subscriptions ? make("small", {}, ` · ${plural(type.subscriptions, "subscription")} `) : null,
@@ -81,32 +68,32 @@ function showEntities(types) {
   ]));
 }
 
-async function lookUp() {
-  const [type, key] = [$("#entities select").value, $("#entities input").value];
+async function lookUp(type, key) {
   if (entityPages.includes(type)) return location.assign(linkTo({ type, key }));
-  const response = await api(`entity?${new URLSearchParams({ type, key })}`);
-  const { lines, error } = response?.ok ? await response.json() : { error: await response?.text() ?? "The process did not respond." };
+  const { lines, error } = await api(`entity?${new URLSearchParams({ type, key })}`);
   $("#lookup").replaceChildren(...(lines?.map((line) => make("p", {}, line)) ?? [make("p", { class: "error" }, error)]));
   $("#lookup").hidden = false;
 }
 
 $("#entities form").addEventListener("submit", (event) => {
   event.preventDefault();
-  lookUp();
+  lookUp($("#entities select").value, $("#entities input").value);
 });
 $("#entities input").addEventListener("input", () => { $("#lookup").hidden = true; });
 $("#entities tbody").addEventListener("click", (event) => {
-  const button = event.target.closest(".key");
-  if (!button) return;
-  [$("#entities select").value, $("#entities input").value] = [button.dataset.type, button.dataset.key];
-  lookUp();
+  const { type, key } = event.target.closest(".key")?.dataset ?? {};
+  if (key == null) return;
+  [$("#entities select").value, $("#entities input").value] = [type, key];
+
+  // The input field would drop the line breaks of a key.
+  lookUp(type, key);
 });
 
 // Durable messages, outboxes, timers and read models.
 
 function queueRow(queue) {
   const problems = [queue.failing && `${count(queue.failing)} failing`, queue.dead_letters && plural(queue.dead_letters, "dead letter")].filter(Boolean);
-  if (!problems.length && queue.lag > LATE) problems.push("late");
+  if (!problems.length && queue.is_late) problems.push("late");
   const [kind, name] = queue.name.split(/\/(.*)/s);
   const hasActions = queue.failing || queue.dead_letters || (kind === "activity" && queue.pending);
   return [
@@ -118,15 +105,27 @@ function queueRow(queue) {
   ];
 }
 
-function showWork(queues, readModels) {
-  showRows($("#work"), [...queues.map(queueRow), ...readModels.map((model) => [
-    cell(null, model.name, " ", make("small", {}, "read model",
-      ...Object.entries(model.indexes ?? {}).map(([name, queries]) => ` · index ${name}: ${count(queries)} ${queries === 1 ? "query" : "queries"}`))),
+function readModelRow(model) {
+  const indexes = Object.entries(model.indexes ?? {}).map(([name, queries]) => ` · index ${name}: ${count(queries)} ${queries === 1 ? "query" : "queries"}`);
+  return [
+    cell(null, model.name, " ", make("small", {}, "read model", ...indexes)),
     cell(null, badge(model.state, !model.is_failing && model.lag <= LATE)),
     cell("number", count(model.backlog)),
     cell("number", duration(model.lag)),
     cell(null),
-  ])]);
+  ];
+}
+
+/** The first cell of each row that the process has reported, by the path of its queue or read model. */
+const knownWork = new Map();
+
+/** Work that has stopped reports nothing, so its rows stay, with a mark. */
+function showWork(queues, readModels) {
+  const rows = new Map([...queues.map((queue) => [queue.path, queueRow(queue)]), ...readModels.map((model) => [model.name, readModelRow(model)])]);
+  for (const [path, [name]] of rows) knownWork.set(path, name.cloneNode(true));
+
+  const missing = (name) => [name.cloneNode(true), cell(null, make("span", { class: "state" }, "no data")), cell("number", "–"), cell("number", "–"), cell(null)];
+  showRows($("#work"), [...knownWork].map(([path, name]) => rows.get(path) ?? missing(name)));
 }
 
 // The cluster map.
@@ -152,7 +151,7 @@ function showCluster(nodes, shardings, volumes, silent) {
   const now = JSON.stringify([nodes, shardings, volumes]);
   if (now === placement) return;
   placement = now;
-  $("#placement").replaceChildren(...shardings.flatMap((sharding) => rangeMap(sharding, nodes, color)), ...volumes.map(volumesLine));
+  update($("#placement"), ...shardings.flatMap((sharding) => rangeMap(sharding, nodes, color)), ...volumes.map(volumesLine));
 }
 
 /** Returns a grid with one square for each range, and a line that describes it. */
@@ -191,8 +190,8 @@ function showDirectory({ entries, omitted }) {
 
 function showBackups(backups) {
   $("#backups").hidden = !backups.length;
-  const ago = (at) => [make("span", { "data-since": at, title: new Date(at).toISOString() }), " ago"];
-  $("#backups ul").replaceChildren(...backups.map(({ name, newest, drilled }) => make("li", {}, `${name}: `,
+  const ago = (at) => [age(at, { title: new Date(at).toISOString() }), " ago"];
+  update($("#backups ul"), ...backups.map(({ name, newest, drilled }) => make("li", {}, `${name}: `,
     ...(newest ? ["last backup ", ...ago(newest)] : [badge("no backup found")]),
     make("span", { class: "quiet" }, " · ", ...(drilled ? ["last restore drill ", ...ago(drilled)] : ["no restore drill yet"])))));
 }
