@@ -5,6 +5,7 @@ mod alerts;
 pub(crate) mod app;
 mod audit;
 pub(crate) mod counter;
+mod dashboard;
 mod drills;
 mod entity;
 mod figures;

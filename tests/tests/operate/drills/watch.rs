@@ -19,9 +19,32 @@ use crate::operate::common::samples;
 /// The scrape interval.
 const STEP: Duration = Duration::from_secs(15);
 
+/// The comment that ends a scrape if the verdict has no finding at that time.
+const ALL_WELL: &str = "# The verdict is well.\n";
+
+/// The alerts of which these drills cannot expect a finding.
+const WITHOUT_FINDING: [&str; 11] = [
+    // The verdict takes these from events, which the systems of the drills discard.
+    "ActivitiesFailed",
+    "CrashLoop",
+    "GaveUp",
+    "Unreachable",
+    // These are problems only if they last, and the drills make up the time or the size.
+    "BackupOverdue",
+    "CopyMissing",
+    "DiskSpaceLow",
+    "ReadModelBehind",
+    "SingletonCount",
+    // These keep firing after the repair, so that an operator replaces the disk.
+    "ReplicaDamaged",
+    "VoterDamaged",
+];
+
 pub(super) struct Watch {
     evaluator: Evaluator,
     now: SystemTime,
+    /// Whether the verdict of each node was well at its latest scrape.
+    is_well: bool,
 }
 
 impl Watch {
@@ -29,6 +52,7 @@ impl Watch {
         Self {
             evaluator: Evaluator::new(rules(), Needs::Prometheus),
             now: SystemTime::now(),
+            is_well: false,
         }
     }
 
@@ -52,10 +76,17 @@ impl Watch {
             self.evaluator.read(self.now, node, text);
         }
         self.evaluator.evaluate(self.now);
+        self.is_well = texts.iter().all(|(_, text)| text.ends_with(ALL_WELL));
     }
 
+    /// Returns whether an alert fires. It also checks that the verdict does not contradict it.
     pub(super) fn fires(&self, name: &str) -> bool {
-        self.evaluator.firing().any(|(firing, _)| firing == name)
+        let fires = self.evaluator.firing().any(|(firing, _)| firing == name);
+        assert!(
+            !(fires && self.is_well) || WITHOUT_FINDING.contains(&name),
+            "{name} fires, but the verdict is well"
+        );
+        fires
     }
 }
 
@@ -75,7 +106,11 @@ pub(super) fn system(name: &str) -> System {
 
 /// Returns the current text of `/metrics`.
 pub(super) async fn figures(system: &System) -> String {
-    metrics::text(&*Operate::attach(system).reading().await)
+    let operate = Operate::attach(system);
+    operate.mark_started();
+    let text = metrics::text(&*operate.reading().await);
+    let is_well = operate.verdict().await.is_well();
+    text + if is_well { ALL_WELL } else { "" }
 }
 
 /// Waits until `sample` satisfies `is_so`, and returns the text of `/metrics`.
