@@ -23,12 +23,13 @@ const STEP: Duration = Duration::from_secs(15);
 const ALL_WELL: &str = "# The verdict is well.\n";
 
 /// The alerts of which these drills cannot expect a finding.
-const WITHOUT_FINDING: [&str; 11] = [
+const WITHOUT_FINDING: [&str; 12] = [
     // The verdict takes these from events, which the systems of the drills discard.
     "ActivitiesFailed",
     "CrashLoop",
     "GaveUp",
     "Unreachable",
+    "ViewsDiffer",
     // These are problems only if they last, and the drills make up the time or the size.
     "BackupOverdue",
     "CopyMissing",
