@@ -16,6 +16,8 @@
 #![forbid(unsafe_code)]
 
 #[doc(hidden)]
+pub mod attempts;
+#[doc(hidden)]
 pub mod backoff;
 #[doc(hidden)]
 pub mod clock;
@@ -42,6 +44,8 @@ pub mod local;
 pub mod plural;
 #[doc(hidden)]
 pub mod random;
+#[doc(hidden)]
+pub mod secret;
 #[doc(hidden)]
 pub mod seeds;
 #[doc(hidden)]
