@@ -24,8 +24,7 @@ use std::time::Duration;
 #[cfg(feature = "cluster")]
 use treewarden_cluster::remote::RemoteAskError;
 use treewarden_resilience::dependency::{NoAnswer, Reason};
-use treewarden_resilience::doubt;
-use treewarden_resilience::retry::{Class, Failed, RetryError};
+use treewarden_resilience::retry::{Class, Failed, MayHaveRun, RetryError};
 use treewarden_runtime::{AskError, RoutedAskError};
 
 /// The delay for an overloaded receiver that names none. The backoff still applies.
@@ -86,15 +85,16 @@ pub fn remote_ask(error: &RemoteAskError) -> Failed {
 /// `DependencyLayer` or of a call with one of those errors. After any other error, the request may
 /// have been handled.
 ///
-/// The source of a retried call describes only its last attempt. So with any error type, the request
-/// may have been handled if the chain has a `NoAnswer` with `maybe_handled`, or a [`RetryError`]
-/// after several attempts or with the reason `NotIdempotent`.
+/// With any error type, the request may have been handled if the chain has a `NoAnswer` or a
+/// [`RetryError`] with `maybe_handled`.
 #[must_use]
 pub fn error(error: &(dyn Error + 'static)) -> Failed {
-    let mut failed = std::iter::successors(Some(error), |error| (*error).source())
-        .find_map(known_error)
-        .unwrap_or(Class::MaybeHandled.into());
-    if doubt::is_in_chain(error) {
+    let chain = || std::iter::successors(Some(error), |error| (*error).source());
+    let known = chain().find_map(known_error);
+    let mut failed = known.unwrap_or(Class::MaybeHandled.into());
+
+    // An outer call that was told not to retry knows nothing of the attempts of an inner one.
+    if chain().any(|link| link.is::<MayHaveRun>()) {
         failed.class = Class::MaybeHandled;
     }
     failed
@@ -139,27 +139,35 @@ fn known_call(error: &(dyn Error + 'static)) -> Option<Failed> {
     failed
 }
 
-/// Classifies a call by how it ended. [`error`] adds the doubt about its attempts.
+/// Classifies a call by how it ended, and by whether any of its attempts may have run.
 fn call<E: Error + 'static>(failure: &(dyn Error + 'static)) -> Option<Failed> {
-    if let Some(gave_up) = failure.downcast_ref::<RetryError<E>>() {
-        return Some(retry_error(gave_up.attempts, failure.source()));
-    }
-    let summary = failure.downcast_ref::<NoAnswer<E>>()?.with_error(None);
-    Some(no_answer(summary, failure.source()))
+    let classify = |last: &Option<E>| last.as_ref().map(|last| error(last));
+    let (last, maybe_handled) = if let Some(gave_up) = failure.downcast_ref::<RetryError<E>>() {
+        let last = classify(&gave_up.last).unwrap_or(Class::NotHandled.into());
+        (last, gave_up.maybe_handled)
+    } else {
+        let failure = failure.downcast_ref::<NoAnswer<E>>()?;
+        let last = no_answer(failure.with_error(None), classify(&failure.error));
+        (last, failure.maybe_handled)
+    };
+
+    let class = if maybe_handled {
+        Class::MaybeHandled
+    } else {
+        last.class
+    };
+    Some(Failed { class, ..last })
 }
 
-fn retry_error(attempts: u32, last: Option<&(dyn Error + 'static)>) -> Failed {
-    match attempts {
-        0 => Class::NotHandled.into(),
-        _ => last.map_or(Class::MaybeHandled.into(), error),
-    }
-}
-
-fn no_answer(failure: NoAnswer<()>, last: Option<&(dyn Error + 'static)>) -> Failed {
-    let class = match last.map(|last| error(last).class) {
+fn no_answer(failure: NoAnswer<()>, last: Option<Failed>) -> Failed {
+    let class = match last.map(|last| last.class) {
         Some(Class::Permanent) => Class::Permanent,
         _ => Class::NotHandled,
     };
+    if failure.reason == Reason::RetryForbidden {
+        return class.without_retry();
+    }
+
     let is_overload = matches!(failure.reason, Reason::Throttled | Reason::BulkheadFull);
     let retry_after = failure.retry_after.or(is_overload.then_some(UNNAMED_DELAY));
     Failed { class, retry_after }
@@ -171,9 +179,9 @@ fn no_answer(failure: NoAnswer<()>, last: Option<&(dyn Error + 'static)>) -> Fai
 /// |---|---|---|
 /// | 429, and 503 with `Retry-After` | not handled | yes |
 /// | 503 without `Retry-After`, which a proxy also sends after it has lost a connection | maybe handled | yes |
-/// | 408 | not handled | no |
-/// | 501, 505 and every other 4xx | permanent | no |
-/// | every other 5xx | maybe handled | no |
+/// | 408, which many servers also send if their handler is slow | maybe handled | no |
+/// | 501, 505 and every other standard 4xx | permanent | no |
+/// | every other status, such as 500 or 499 | maybe handled | no |
 ///
 /// `Retry-After` can be a number of seconds or a date.
 #[cfg(feature = "http")]
@@ -186,8 +194,9 @@ pub fn http(status: http::StatusCode, headers: &http::HeaderMap) -> Option<Faile
             Some(delay) => Class::NotHandled.after(delay),
             None => Class::MaybeHandled.after(UNNAMED_DELAY),
         },
-        408 => Class::NotHandled.into(),
-        400..=499 | 501 | 505 => Class::Permanent.into(),
+        408 => Class::MaybeHandled.into(),
+        // A status that no standard defines does not declare a refusal.
+        400..=499 | 501 | 505 if status.canonical_reason().is_some() => Class::Permanent.into(),
         _ => Class::MaybeHandled.into(),
     })
 }
@@ -212,13 +221,15 @@ fn retry_after(headers: &http::HeaderMap) -> Option<Duration> {
 /// | Code | Class | Overload |
 /// |---|---|---|
 /// | `UNAVAILABLE` and `RESOURCE_EXHAUSTED` with a delay in `grpc-retry-pushback-ms` | not handled | yes |
-/// | The same with a negative delay, which forbids a retry | permanent | yes |
 /// | `RESOURCE_EXHAUSTED` with `treewarden-too-large`, from [`Refusal::TooLarge`](crate::http::Refusal::TooLarge) | permanent | no |
 /// | Any other `RESOURCE_EXHAUSTED` without a delay, which can mean a quota or a size limit | maybe handled | yes |
 /// | Any code after a refused connection | not handled | no |
-/// | `UNAVAILABLE`, `DEADLINE_EXCEEDED`, `CANCELLED`, `INTERNAL`, `UNKNOWN`, `DATA_LOSS`, `OUT_OF_RANGE` | maybe handled | no |
 /// | `UNIMPLEMENTED` for a response in a compression that the client lacks | maybe handled | no |
-/// | Every other code | permanent | no |
+/// | `INVALID_ARGUMENT`, `NOT_FOUND`, `ALREADY_EXISTS`, `PERMISSION_DENIED`, `FAILED_PRECONDITION`, `ABORTED`, `UNIMPLEMENTED`, `UNAUTHENTICATED` | permanent | no |
+/// | Every other code | maybe handled | only with a delay |
+///
+/// A negative or invalid delay [forbids a retry](Class::without_retry), as gRFC A6 defines. The
+/// request may then have been handled, unless the code is permanent.
 ///
 /// tonic reports a response above its size limit as `OUT_OF_RANGE` or `RESOURCE_EXHAUSTED`, after
 /// the server has handled the request. It reports a request above the limit in the same way. If
@@ -235,31 +246,37 @@ pub fn grpc(status: &tonic::Status) -> Failed {
         return error(source);
     }
 
-    let pushback = status.metadata().get(GRPC_PUSHBACK);
-    let delay_ms = pushback.map(|value| value.to_str().ok()?.parse::<u32>().ok());
-    match (status.code(), delay_ms) {
-        (Code::Unavailable | Code::ResourceExhausted, Some(Some(ms))) => {
-            Class::NotHandled.after(Duration::from_millis(ms.into()))
-        }
-        (Code::Unavailable | Code::ResourceExhausted, Some(None)) => {
-            Class::Permanent.after(UNNAMED_DELAY)
-        }
-        (Code::ResourceExhausted, None) if status.metadata().contains_key(GRPC_TOO_LARGE) => {
-            Class::Permanent.into()
-        }
-        (Code::ResourceExhausted, None) => Class::MaybeHandled.after(UNNAMED_DELAY),
-        (Code::Unimplemented, _) if is_unknown_compression(status) => Class::MaybeHandled.into(),
-        (
-            Code::Unavailable
-            | Code::DeadlineExceeded
-            | Code::Cancelled
-            | Code::Internal
-            | Code::Unknown
-            | Code::DataLoss
-            | Code::OutOfRange,
-            _,
-        ) => Class::MaybeHandled.into(),
-        _ => Class::Permanent.into(),
+    let metadata = status.metadata();
+    let code = status.code();
+    let is_permanent = match code {
+        Code::InvalidArgument
+        | Code::NotFound
+        | Code::AlreadyExists
+        | Code::PermissionDenied
+        | Code::FailedPrecondition
+        | Code::Aborted
+        | Code::Unauthenticated => true,
+        Code::Unimplemented => !is_unknown_compression(status),
+        Code::ResourceExhausted => metadata.contains_key(GRPC_TOO_LARGE),
+        _ => false,
+    };
+    if is_permanent {
+        return Class::Permanent.into();
+    }
+
+    let Some(pushback) = metadata.get(GRPC_PUSHBACK) else {
+        return match code {
+            Code::ResourceExhausted => Class::MaybeHandled.after(UNNAMED_DELAY),
+            _ => Class::MaybeHandled.into(),
+        };
+    };
+    let Some(delay_ms) = pushback.to_str().ok().and_then(|ms| ms.parse::<u32>().ok()) else {
+        return Class::MaybeHandled.without_retry();
+    };
+    let delay = Duration::from_millis(delay_ms.into());
+    match code {
+        Code::Unavailable | Code::ResourceExhausted => Class::NotHandled.after(delay),
+        _ => Class::MaybeHandled.after(delay),
     }
 }
 

@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_base::attempts::{Attempts, Effect};
 use treewarden_base::backoff::grown;
 use treewarden_runtime::AskError;
 
@@ -45,7 +46,7 @@ pub(super) struct RetryState {
     next_at: Instant,
     pauses: u32,
     crashes: u32,
-    is_in_doubt: bool,
+    attempts: Attempts,
     is_refused: bool,
     /// Whether a failure has ruled out further attempts, until a failover starts one.
     has_given_up: bool,
@@ -68,7 +69,7 @@ impl RetryState {
             next_at: now + silence,
             pauses: 0,
             crashes: 0,
-            is_in_doubt: false,
+            attempts: Attempts::NONE,
             is_refused: false,
             has_given_up: false,
             error: CallError::Ask(AskError::Timeout),
@@ -82,7 +83,7 @@ impl RetryState {
 
     /// Returns whether an attempt that has failed or was dropped may take effect.
     pub(super) fn is_in_doubt(&self) -> bool {
-        self.is_in_doubt
+        self.attempts.may_have_run()
     }
 
     /// Returns whether the entity has refused the call. The timer then ends the call.
@@ -112,7 +113,9 @@ impl RetryState {
 
     /// Records a failover. The previous owner may have handled the attempts that are now dropped.
     pub(super) fn on_failover(&mut self, has_pending: bool) {
-        self.is_in_doubt |= has_pending && !self.keeps_attempts();
+        if has_pending && !self.keeps_attempts() {
+            self.attempts.fail(Effect::Possible);
+        }
     }
 
     /// Records the start of a further attempt.
@@ -142,8 +145,8 @@ impl RetryState {
         is_stopping: impl FnOnce() -> bool,
         now: impl FnOnce() -> Instant,
     ) {
-        // Doubt is never cleared: the outcome of a later attempt proves nothing about this one.
-        self.is_in_doubt |= !denies_effect(&failure.into());
+        let effect = Effect::possible_unless(denies_effect(&failure.into()));
+        self.attempts.fail(effect);
         self.crashes += u32::from(failure == AskError::CrashedWhileHandling);
 
         // The late failure of an older attempt must not restart the timer.
@@ -163,7 +166,7 @@ impl RetryState {
 
     fn may_repeat_after(&self, failure: AskError, is_stopping: impl FnOnce() -> bool) -> bool {
         // Without an ID or a key, the owner could not recognize a repeat, and would apply it twice.
-        if self.is_in_doubt && self.safeguard == Safeguard::None {
+        if self.is_in_doubt() && self.safeguard == Safeguard::None {
             return false;
         }
 
@@ -185,8 +188,9 @@ impl RetryState {
     /// Returns the error for the caller.
     pub(super) fn into_error(self, has_pending: bool) -> CallError {
         // The error must not claim that the command has had no effect if an attempt may have one.
+        let may_have_run = self.is_in_doubt() || has_pending;
         let error = self.error;
-        if (self.is_in_doubt || has_pending) && denies_effect(&error) {
+        if may_have_run && denies_effect(&error) {
             tracing::debug!(
                 target: "treewarden::app",
                 %error, "an attempt of a call has failed, but another one may take effect"

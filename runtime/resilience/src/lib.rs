@@ -95,8 +95,6 @@ pub mod bulkhead;
 pub mod degradation;
 #[cfg(feature = "tokio")]
 pub mod dependency;
-#[doc(hidden)]
-pub mod doubt;
 pub mod fallback;
 pub mod hedge;
 pub mod idempotency;

@@ -58,7 +58,8 @@ fn http_status_and_retry_after_decide_the_class() {
     let past = "Mon, 04 Jan 2027 09:00:00 GMT";
     for (status, retry_after, expected) in [
         (404, None, Permanent.into()),
-        (408, None, NotHandled.into()),
+        (408, None, MaybeHandled.into()),
+        (499, None, MaybeHandled.into()),
         (429, None, NotHandled.after(ZERO)),
         (429, Some("7"), NotHandled.after(7 * SECOND)),
         (500, Some("7"), MaybeHandled.into()),
@@ -82,11 +83,17 @@ fn grpc_code_and_pushback_decide_the_class() {
             Some("2000"),
             NotHandled.after(2 * SECOND),
         ),
-        (Code::Unavailable, Some("-1"), Permanent.after(ZERO)),
+        (Code::Unavailable, Some("-1"), MaybeHandled.without_retry()),
         (Code::Unavailable, None, MaybeHandled.into()),
         (Code::ResourceExhausted, Some("0"), NotHandled.after(ZERO)),
-        (Code::ResourceExhausted, Some("-1"), Permanent.after(ZERO)),
+        (
+            Code::ResourceExhausted,
+            Some("-1"),
+            MaybeHandled.without_retry(),
+        ),
         (Code::ResourceExhausted, None, MaybeHandled.after(ZERO)),
+        (Code::Internal, Some("-1"), MaybeHandled.without_retry()),
+        (Code::Internal, Some("1000"), MaybeHandled.after(SECOND)),
         (Code::OutOfRange, None, MaybeHandled.into()),
         (Code::Unimplemented, None, Permanent.into()),
         (Code::DeadlineExceeded, None, MaybeHandled.into()),
@@ -175,6 +182,7 @@ async fn last_attempt_does_not_hide_an_earlier_one_that_may_have_had_an_effect()
 async fn error_of_a_retry_is_classified_by_all_its_attempts() {
     for (attempts, errors, expected) in [
         (1, &[AskError::Shed][..], NotHandled.after(ZERO)),
+        (3, &[AskError::Shed], NotHandled.after(ZERO)),
         (
             2,
             &[AskError::Timeout, AskError::Shed],

@@ -18,6 +18,7 @@ use tower_layer::Layer;
 use tower_service::Service;
 use treewarden::classify;
 use treewarden::http::RequestLayer;
+use treewarden::layers::protocol::ClientError;
 use treewarden::layers::{AdmissionLayer, DependencyLayer, Rejection};
 use treewarden::prelude::*;
 use treewarden::resilience::Dice;
@@ -27,7 +28,7 @@ use treewarden::resilience::dependency::{Dependency, DependencyConfig, Reason};
 use treewarden::resilience::keyed::PerKeyConfig;
 use treewarden::resilience::limiter::{Algorithm, LimiterConfig};
 use treewarden::resilience::rate::RateConfig;
-use treewarden::resilience::retry::{Attempt, Class, GiveUp, Idempotency, RetryConfig, RetryError};
+use treewarden::resilience::retry::{Attempt, Class, Idempotency, MayHaveRun, RetryConfig};
 use treewarden::runtime::{Criticality, MessageContext};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -530,28 +531,23 @@ async fn class_and_response(error: Box<dyn Error + Send + Sync>) -> (Class, Stri
 
 #[tokio::test(start_paused = true)]
 async fn possible_effect_of_a_call_is_found_with_any_error_type() {
-    let dependency = dependency();
-    let refused = || ready(Err::<(), _>(AskError::Refused));
-    let call = dependency.run_once(classify::ask, |_| refused());
-    let no_effect = call.await.unwrap_err();
+    let refused = |_| ready(Err::<(), _>(BreakerError::Failed(AskError::Refused)));
 
-    for (attempts, reason, class, response) in [
-        (2, GiveUp::AttemptsExhausted, Class::MaybeHandled, "502"),
-        (1, GiveUp::NotIdempotent, Class::MaybeHandled, "502"),
-        (1, GiveUp::Deadline, Class::NotHandled, "503 after 1"),
+    // A caller's classifier can know of an effect that the error itself denies.
+    for (class, response) in [
+        (Class::MaybeHandled, "502"),
+        (Class::NotHandled, "503 after 1"),
     ] {
-        let wrapped = BreakerError::Failed(AskError::Refused);
-        let mut no_answer = no_effect.with_error(Some(wrapped.clone()));
-        no_answer.maybe_handled = class == Class::MaybeHandled;
-        let gave_up = RetryError {
-            reason,
-            attempts,
-            last: Some(no_effect.clone()),
-        };
+        let (dependency, retry) = (dependency(), RetryConfig::default().build().unwrap());
+        let call = dependency.run(Idempotency::Natural, |_| class.into(), refused);
+        let no_answer = call.await.unwrap_err();
+        let call = retry.run(Idempotency::Natural, |_| class.into(), refused);
+        let gave_up = call.await.unwrap_err();
 
-        // The source is the error of the last attempt, whether or not there is doubt.
-        assert_eq!(no_answer.source().unwrap().downcast_ref(), Some(&wrapped));
-        assert_eq!(gave_up.source().unwrap().downcast_ref(), Some(&no_effect));
+        for source in [no_answer.source(), gave_up.source()] {
+            let is_marker = source.unwrap().is::<MayHaveRun>();
+            assert_eq!(is_marker, class == Class::MaybeHandled);
+        }
 
         // The chains of the last two skip the error that they contain.
         let errors: [Box<dyn Error + Send + Sync>; 5] = [
@@ -566,6 +562,24 @@ async fn possible_effect_of_a_call_is_found_with_any_error_type() {
             let found = class_and_response(error).await;
             assert_eq!(found, (class, response.into()), "{name}");
         }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn possible_effect_survives_an_outer_call_and_keeps_its_status() {
+    for (error, response) in [
+        (AskError::Timeout, "504"),
+        (AskError::CrashedWhileHandling, "500"),
+    ] {
+        let dependency = dependency();
+        let inner = || dependency.run_once(classify::ask, |_| ready(Err::<(), _>(error)));
+        let found = class_and_response(inner().await.unwrap_err().into()).await;
+        assert_eq!(found, (Class::MaybeHandled, response.into()));
+
+        let shared = async |_| Err::<(), ClientError>(Arc::new(inner().await.unwrap_err()));
+        let outer = dependency.run_once(|_| Class::Permanent.into(), shared);
+        let class = classify::error(&outer.await.unwrap_err()).class;
+        assert_eq!(class, Class::MaybeHandled);
     }
 }
 
@@ -595,4 +609,47 @@ async fn rejected_retry_of_a_write_does_not_hide_its_possible_effect() {
         };
         assert_eq!(outcome, expected, "{method} {statuses:?}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn clients_timeout_is_overload_only_if_it_allows_the_usual_latency() {
+    for (latency, timeout, is_overload) in [(200, "100m", false), (2000, "300m", true)] {
+        let limiter = LimiterConfig::default().algorithm(Algorithm::aimd());
+        let limiter = limiter.window_calls_min(1).build().unwrap();
+        let admission = AdmissionLayer::new().shared(limiter.clone());
+        let server = |latency: u32| {
+            let handler = Handler(move |_| async move {
+                sleep(latency * MILLI).await;
+                response(200)
+            });
+            // A route can have a further layer.
+            let route = RequestLayer::new().layer(admission.layer(handler));
+            RequestLayer::new().grace(Duration::ZERO).layer(route)
+        };
+
+        send(server(200), request(&[])).await.unwrap();
+        let hurried = send(server(latency), request(&[("grpc-timeout", timeout)]));
+        assert_eq!(hurried.await.unwrap().status(), 504);
+        assert_eq!(limiter.limit() < 20, is_overload, "{timeout}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn grpc_request_carries_the_callers_deadline_but_not_that_of_its_attempt() {
+    let upstream = Handler(|request: Request<()>| {
+        let mut response = Response::new(());
+        *response.headers_mut() = request.headers().clone();
+        ready(Ok::<_, Infallible>(response))
+    });
+    let sent = |response: Response<()>| response.headers().get("grpc-timeout").cloned();
+    let grpc = DependencyLayer::grpc(dependency()).layer(upstream.clone());
+    let proxy = DependencyLayer::streaming_http(dependency()).layer(upstream);
+    let call = || request(&[("content-type", "application/grpc")]);
+
+    assert_eq!(sent(send(grpc.clone(), call()).await.unwrap()), None);
+    assert_eq!(sent(send(proxy, call()).await.unwrap()), None);
+
+    let context = MessageContext::new().with_deadline(Instant::now() + 60 * SECOND);
+    let response = context.scope(send(grpc, call())).await.unwrap();
+    assert_eq!(sent(response).unwrap(), "60000m");
 }

@@ -2,23 +2,24 @@
 
 use std::fmt;
 use std::hash::Hash;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use http::header::CONTENT_TYPE;
 use http::request::Parts;
 use http::{HeaderMap, Request, Response, StatusCode};
 use tokio::time::Instant;
 use tower_layer::Layer;
 use tower_service::Service;
+use treewarden_base::sync::MutexExt;
 use treewarden_resilience::bulkhead::{self, Bulkhead};
 use treewarden_resilience::keyed::{PerKey, Policy};
 use treewarden_resilience::limiter::{InFlight, Limiter};
 use treewarden_resilience::rate::Rate;
-use treewarden_runtime::http::Refusal;
+use treewarden_runtime::http::{CallersDeadline, Refusal, is_grpc};
 use treewarden_runtime::{Criticality, MessageContext};
 
+use super::slowest::Slowest;
 use super::{BoxFuture, Rejection};
 
 /// A tower layer that admits the requests of an HTTP or gRPC server through rate limits, bulkheads
@@ -30,7 +31,8 @@ use super::{BoxFuture, Rejection};
 /// Put this layer inside a [`RequestLayer`](crate::http::RequestLayer). A request then waits for a
 /// bulkhead for at most half of its remaining time. A limiter admits sheddable requests up to 60% of
 /// its limit, ordinary ones up to 90%, and critical ones up to all of it. For a limiter, a
-/// request that ends without a response after its deadline counts as overload.
+/// request that ends without a response after its deadline counts as overload. The exception is a
+/// request whose client has allowed less time than a recent success has needed.
 ///
 /// ```
 /// use std::time::Duration;
@@ -46,6 +48,7 @@ use super::{BoxFuture, Rejection};
 #[derive(Clone, Default)]
 pub struct AdmissionLayer {
     steps: Arc<[Step]>,
+    slowest: Arc<Mutex<Slowest>>,
 }
 
 /// A policy that admits requests: a [`Limiter`], a [`Bulkhead`], or a [`Rate`] in an `Arc`.
@@ -69,8 +72,12 @@ enum Step {
 }
 
 /// The permits of an admitted request.
-struct Permits {
+struct Permits<'a> {
+    began: Instant,
     deadline: Option<Instant>,
+    /// Whether the client has chosen the deadline.
+    is_callers_deadline: bool,
+    slowest: &'a Mutex<Slowest>,
     criticality: Criticality,
     bulkheads: Vec<bulkhead::Permit>,
     limiters: Vec<InFlight>,
@@ -114,13 +121,18 @@ impl AdmissionLayer {
 
     fn with(self, step: Step) -> Self {
         let steps = self.steps.iter().cloned().chain([step]).collect();
-        Self { steps }
+        Self { steps, ..self }
     }
 
-    async fn admit(&self, request: &Parts) -> Result<Permits, Rejection> {
+    async fn admit(&self, request: &Parts) -> Result<Permits<'_>, Rejection> {
         let context = MessageContext::inherited().unwrap_or_default();
+        let callers_deadline = request.extensions.get::<CallersDeadline>();
         let mut permits = Permits {
+            began: Instant::now(),
             deadline: context.deadline(),
+            is_callers_deadline: callers_deadline
+                .is_some_and(|at| context.deadline() == Some(at.0)),
+            slowest: &self.slowest,
             criticality: context.criticality(),
             bulkheads: Vec::new(),
             limiters: Vec::new(),
@@ -143,7 +155,7 @@ impl AdmissionLayer {
     }
 }
 
-impl Permits {
+impl Permits<'_> {
     async fn acquire(&mut self, gate: &Gate) -> Result<(), Rejection> {
         match gate {
             Gate::Rate(rate) => rate.try_acquire(1, now())?,
@@ -172,28 +184,59 @@ impl Permits {
 
     /// Releases the permits, and shows the response to the limiters.
     fn release(mut self, status: StatusCode, headers: &HeaderMap) {
+        if self.limiters.is_empty() {
+            return;
+        }
+
+        let now = Instant::now();
         let grpc_code = headers.get("grpc-status").map(|code| code.as_bytes());
-        for permit in self.limiters.drain(..) {
-            match (status.as_u16(), grpc_code) {
-                // The gRPC codes are `DEADLINE_EXCEEDED` and `UNAVAILABLE`.
-                (503 | 504, _) | (_, Some(b"4" | b"14")) => permit.overloaded(now()),
-                (..400, None | Some(b"0")) => permit.success(now()),
-                // A quick error says nothing about the latency.
-                _ => drop(permit),
+        match (status.as_u16(), grpc_code) {
+            // The gRPC codes are `DEADLINE_EXCEEDED` and `UNAVAILABLE`.
+            (504, _) | (_, Some(b"4")) => self.time_out(now),
+            (503, _) | (_, Some(b"14")) => self.report(InFlight::overloaded, now),
+            (..400, None | Some(b"0")) => {
+                // In an overload, late successes would make every client look impatient.
+                if !self.is_late(now) {
+                    self.slowest.locked().record(now - self.began, now);
+                }
+                self.report(InFlight::success, now);
             }
+            // A quick error says nothing about the latency.
+            _ => self.limiters.clear(),
+        }
+    }
+
+    fn is_late(&self, now: Instant) -> bool {
+        self.deadline.is_some_and(|deadline| deadline <= now)
+    }
+
+    /// Reports a timeout as overload, unless the client has allowed too little time.
+    fn time_out(&mut self, now: Instant) {
+        let is_impatient = self.is_callers_deadline
+            && self.deadline.is_some_and(|deadline| {
+                deadline.saturating_duration_since(self.began) < self.slowest.locked().get(now)
+            });
+        if is_impatient {
+            self.limiters.clear();
+        } else {
+            self.report(InFlight::overloaded, now);
+        }
+    }
+
+    fn report(&mut self, outcome: fn(InFlight, std::time::Instant), now: Instant) {
+        for permit in self.limiters.drain(..) {
+            outcome(permit, now.into_std());
         }
     }
 }
 
-impl Drop for Permits {
+impl Drop for Permits<'_> {
     fn drop(&mut self) {
         // An outer layer cancels a late request, or converts its error, so its 504 never passes
         // through this layer.
         let now = Instant::now();
-        if self.deadline.is_some_and(|deadline| deadline <= now) {
-            for permit in self.limiters.drain(..) {
-                permit.overloaded(now.into_std());
-            }
+        if !self.limiters.is_empty() && self.is_late(now) {
+            self.time_out(now);
         }
     }
 }
@@ -278,11 +321,6 @@ where
             Ok(response)
         })
     }
-}
-
-fn is_grpc(headers: &HeaderMap) -> bool {
-    let kind = headers.get(CONTENT_TYPE);
-    kind.is_some_and(|kind| kind.as_bytes().starts_with(b"application/grpc"))
 }
 
 #[cfg(feature = "tonic")]

@@ -83,6 +83,9 @@ impl DependencyLayer<protocol::Grpc> {
     /// The layer does not retry, because tonic streams every request body, and it does not see a
     /// status that follows a response's messages. To get both, call the client in
     /// [`Dependency::run`] with [`classify::grpc`].
+    ///
+    /// A `grpc-timeout` also ends a server stream. The layer therefore sends only the caller's
+    /// deadline in it, and cancels a call whose response has not started by the attempt's timeout.
     #[must_use]
     pub fn grpc(dependency: Dependency) -> Self {
         Self::with_protocol(dependency, protocol::Grpc)
@@ -146,7 +149,10 @@ where
     fn call(&mut self, request: Request) -> Self::Future {
         let client = self.client.clone();
         let layer = self.layer.clone();
-        Box::pin(async move {
+        let timeout = layer.protocol.timeout(&request);
+        let callers_deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+
+        let call = async move {
             let dependency = &layer.dependency;
             let protocol = &layer.protocol;
             let is_read_only = protocol.is_read_only(&request);
@@ -177,6 +183,15 @@ where
                 Some(Fault::Error(error)) => Err(protocol.error(failure.with_error(Some(error)))),
                 None => Err(protocol.error(failure.with_error(None))),
             }
+        };
+
+        // As a deadline, the caller's own timeout does not count against the dependency.
+        Box::pin(async move {
+            let context = MessageContext::inherited().unwrap_or_default();
+            match callers_deadline.into_iter().chain(context.deadline()).min() {
+                Some(deadline) => context.with_deadline(deadline).scope(call).await,
+                None => call.await,
+            }
         })
     }
 }
@@ -204,8 +219,11 @@ where
     P: Protocol<Request, S::Response>,
 {
     // The receiver learns the deadline of the attempt, so it can skip a request that was given up.
-    let context = MessageContext::inherited().unwrap_or_default();
-    let context = context.with_deadline(Instant::now() + attempt.time_left);
+    let mut context = MessageContext::inherited().unwrap_or_default();
+    if !protocol.deadline_covers_body(&request) {
+        context = context.with_deadline(Instant::now() + attempt.time_left);
+    }
+
     let sending = async move {
         poll_fn(|cx| client.poll_ready(cx))
             .await

@@ -15,6 +15,8 @@ mod dependency;
 pub mod protocol;
 #[cfg(feature = "http")]
 mod rejection;
+#[cfg(feature = "http")]
+mod slowest;
 
 use std::pin::Pin;
 

@@ -2,6 +2,7 @@
 
 use std::error::Error;
 use std::sync::Arc;
+use std::time::Duration;
 
 use treewarden_resilience::dependency::NoAnswer;
 use treewarden_resilience::retry::{Failed, Idempotency};
@@ -29,7 +30,19 @@ pub trait Protocol<Request, Response>: Clone + Send + Sync + 'static {
         false
     }
 
-    /// Changes the request of an attempt. The current message context has the attempt's deadline.
+    /// Returns the timeout that the caller has written into the request. It limits the call as an
+    /// inherited deadline does.
+    fn timeout(&self, _request: &Request) -> Option<Duration> {
+        None
+    }
+
+    /// Returns whether the receiver applies a deadline to the body of its response too. It is then
+    /// not given the deadline of the attempt, which ends when the response starts.
+    fn deadline_covers_body(&self, _request: &Request) -> bool {
+        false
+    }
+
+    /// Changes the request of an attempt. The current message context has the deadline to send.
     fn prepare(&self, _request: &mut Request) {}
 
     /// Classifies a response, or returns `None` if it is a success.
@@ -84,6 +97,14 @@ impl<B: Clone, R> Protocol<http::Request<B>, http::Response<R>> for Http {
         request.method().is_safe()
     }
 
+    fn timeout(&self, request: &http::Request<B>) -> Option<Duration> {
+        treewarden_runtime::http::time_left(request.headers())
+    }
+
+    fn deadline_covers_body(&self, request: &http::Request<B>) -> bool {
+        treewarden_runtime::http::is_grpc(request.headers())
+    }
+
     fn prepare(&self, request: &mut http::Request<B>) {
         crate::http::outgoing_headers(request.headers_mut());
     }
@@ -107,6 +128,14 @@ impl<B, R> Protocol<http::Request<B>, http::Response<R>> for StreamingHttp {
     type Error = NoAnswer<ClientError>;
 
     const COPY: Option<fn(&http::Request<B>) -> http::Request<B>> = None;
+
+    fn timeout(&self, request: &http::Request<B>) -> Option<Duration> {
+        treewarden_runtime::http::time_left(request.headers())
+    }
+
+    fn deadline_covers_body(&self, request: &http::Request<B>) -> bool {
+        treewarden_runtime::http::is_grpc(request.headers())
+    }
 
     fn prepare(&self, request: &mut http::Request<B>) {
         crate::http::outgoing_headers(request.headers_mut());
@@ -132,6 +161,14 @@ impl<B, R> Protocol<http::Request<B>, http::Response<R>> for Grpc {
 
     const COPY: Option<fn(&http::Request<B>) -> http::Request<B>> = None;
 
+    fn timeout(&self, request: &http::Request<B>) -> Option<Duration> {
+        treewarden_runtime::http::time_left(request.headers())
+    }
+
+    fn deadline_covers_body(&self, _: &http::Request<B>) -> bool {
+        true
+    }
+
     fn prepare(&self, request: &mut http::Request<B>) {
         crate::http::outgoing_headers(request.headers_mut());
     }
@@ -151,7 +188,10 @@ impl<B, R> Protocol<http::Request<B>, http::Response<R>> for Grpc {
 
     fn error(&self, failure: NoAnswer<ClientError>) -> tonic::Status {
         let mut status = tonic::Status::from(super::Rejection::from(failure.clone()));
-        if let Some(cause) = failure.error {
+        // The cause alone could deny the effect of another attempt.
+        if failure.maybe_handled && failure.error.is_some() {
+            status.set_source(Arc::new(failure));
+        } else if let Some(cause) = failure.error {
             status.set_source(cause);
         }
         status

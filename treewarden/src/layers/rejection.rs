@@ -32,7 +32,7 @@ use crate::classify::{self, GRPC_PUSHBACK};
 /// The first three have a `Retry-After`, rounded up to seconds, or a `grpc-retry-pushback-ms`. It is
 /// the delay that the rate limit, the breaker or the dependency has named, or else one second. It
 /// tells the client that nothing was done, so a handler that has already had an effect must return
-/// another error.
+/// another error. If a dependency has forbidden a retry, a gRPC response forbids it too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rejection {
@@ -40,19 +40,29 @@ pub struct Rejection {
     pub refusal: Refusal,
     /// The delay for a retry, if it is known.
     pub retry_after: Option<Duration>,
+    /// Whether a dependency has forbidden a retry.
+    pub(super) forbids_retry: bool,
 }
+
+/// The value of `grpc-retry-pushback-ms` that forbids a retry.
+#[cfg(feature = "tonic")]
+const NO_RETRY: i32 = -1;
 
 impl Rejection {
     /// Returns the rejection for an upstream's response, unless its status is below 400.
     ///
-    /// An upstream that asks for a later retry gives a 503 with its delay, a 504 stays a 504, and
-    /// every other error gives a 502. Handle the statuses that you expect, such as 404, before.
+    /// An upstream that asks for a later retry gives a 503 with its delay, a 504 or 408 gives a
+    /// 504, and every other error gives a 502. Handle the statuses that you expect, such as 404, before.
     #[must_use]
     pub fn of_upstream<B>(response: &Response<B>) -> Option<Self> {
         let failed = classify::http(response.status(), response.headers())?;
+        let is_timeout = matches!(
+            response.status(),
+            StatusCode::GATEWAY_TIMEOUT | StatusCode::REQUEST_TIMEOUT
+        );
         Some(match (failed.class, failed.retry_after) {
             (Class::NotHandled, delay) => Self::later(Refusal::Busy, delay),
-            _ if response.status() == StatusCode::GATEWAY_TIMEOUT => Refusal::TooLate.into(),
+            _ if is_timeout => Refusal::TooLate.into(),
             _ => Refusal::Gone.into(),
         })
     }
@@ -62,6 +72,7 @@ impl Rejection {
             refusal,
             // Zero stands for a receiver that has named no delay.
             retry_after: delay.filter(|delay| !delay.is_zero()),
+            forbids_retry: false,
         }
     }
 
@@ -116,6 +127,10 @@ impl<E> From<NoAnswer<E>> for Rejection {
         let is_broken = failure.reason == Reason::Failed && failure.retry_after.is_none();
         match failure.reason {
             Reason::TimedOut | Reason::DeadlineOver => Refusal::TooLate.into(),
+            Reason::RetryForbidden => Self {
+                forbids_retry: true,
+                ..Refusal::Gone.into()
+            },
             _ if is_broken || failure.maybe_handled => Refusal::Gone.into(),
             _ => Self::later(Refusal::Busy, failure.retry_after),
         }
@@ -164,6 +179,9 @@ impl From<Rejection> for tonic::Status {
             && let Some(delay) = rejection.delay_in(Duration::from_millis(1))
         {
             *value = delay.into();
+        }
+        if rejection.forbids_retry {
+            status.metadata_mut().insert(GRPC_PUSHBACK, NO_RETRY.into());
         }
         status
     }

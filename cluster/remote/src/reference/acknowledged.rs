@@ -19,6 +19,7 @@ use tokio::{
     sync::oneshot,
     time::{Instant, sleep, timeout_at},
 };
+use treewarden_base::attempts::{Attempts, Effect};
 use treewarden_runtime::{AskError, MessageContext, plumbing::waits::Reporting};
 
 use super::Waiting;
@@ -143,11 +144,11 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
         // The receiver's work may outlast the acknowledgement, unless the caller has limited it.
         let flags = if of_context.is_none() { EXPIRY_ONLY } else { 0 };
 
-        let mut attempts = 0;
-        let mut may_have_been_handled = false;
+        let mut attempts = Attempts::NONE;
         let mut may_be_in_transit = false;
         loop {
-            let context = context.clone().with_attempt(attempts);
+            let context = context.clone().with_attempt(attempts.count());
+            attempts.start();
             remembered.needs_release = true;
             let attempted_at = Instant::now();
             let outcome = attempt(self.target, &payload, context, delivery, flags, deadline).await;
@@ -159,11 +160,9 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
                 return Ok(());
             };
 
-            // Doubt is never cleared: a later refusal says nothing about an earlier attempt.
-            attempts += 1;
-            may_have_been_handled |= !reason.is_safe_to_retry();
+            attempts.fail(Effect::possible_unless(reason.is_safe_to_retry()));
             may_be_in_transit |= reason == AskError::Disconnected.into();
-            remembered.needs_release = may_have_been_handled;
+            remembered.needs_release = attempts.may_have_run();
             let reason = reason.without_not_connected();
 
             // A reference belongs to one boot and each attempt has the same bytes, so these errors
@@ -177,15 +176,24 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
                 _ => false,
             };
 
-            let pause = next_pause(peer, attempts, attempted_at.elapsed(), deadline);
+            let pause = next_pause(peer, attempts.count(), attempted_at.elapsed(), deadline);
             let Some(pause) = pause.filter(|_| !is_final) else {
-                return Err(if may_have_been_handled {
-                    DeliveryError::Unknown { attempts, reason }
-                } else {
-                    DeliveryError::NotHandled { attempts, reason }
-                });
+                return Err(DeliveryError::after(attempts, reason));
             };
             sleep(pause).await;
+        }
+    }
+}
+
+impl DeliveryError {
+    /// Returns the error of a delivery whose last attempt has failed for this reason.
+    fn after(attempts: Attempts, reason: RemoteAskError) -> Self {
+        let may_have_run = attempts.may_have_run();
+        let attempts = attempts.count();
+        if may_have_run {
+            Self::Unknown { attempts, reason }
+        } else {
+            Self::NotHandled { attempts, reason }
         }
     }
 }

@@ -36,8 +36,6 @@ pub(super) struct Policies {
 pub(super) struct Call<'a> {
     policies: &'a Policies,
     operation: Operation,
-    /// Whether any attempt may have taken effect. A later attempt never clears this doubt.
-    maybe_handled: bool,
     /// How the last attempt ended.
     last: Option<Failure>,
 }
@@ -100,7 +98,6 @@ impl<'a> Call<'a> {
                 Some(deadline) => operation.not_after(deadline),
                 None => operation,
             },
-            maybe_handled: false,
             last: None,
         }
     }
@@ -164,7 +161,7 @@ impl<'a> Call<'a> {
     ) -> Failed {
         let policies = self.policies;
         let failed = returned.unwrap_or(Class::MaybeHandled.into());
-        self.maybe_handled |= failed.class == Class::MaybeHandled;
+        self.operation.record_failure(failed.class);
 
         // A client that was given the attempt's time can report the timeout itself. It may have
         // rounded that time down to whole milliseconds.
@@ -173,13 +170,14 @@ impl<'a> Call<'a> {
         let is_out_of_time = returned.is_none() || (may_be_timeout && is_late);
         let time_given = admitted.attempt.time_left;
         let reason = match (is_out_of_time, time_given < policies.timeout) {
+            (false, _) if failed.forbids_retry() => Reason::RetryForbidden,
             (false, _) => Reason::Failed,
             (true, false) => Reason::TimedOut,
             (true, true) => Reason::DeadlineOver,
         };
         self.last = Some(Failure {
             reason,
-            retry_after: failed.retry_after,
+            retry_after: failed.retry_after.filter(|_| !failed.forbids_retry()),
         });
 
         let outcome = if is_out_of_time {
@@ -235,12 +233,8 @@ impl<'a> Call<'a> {
     pub(super) fn give_up(self) -> NoAnswer<()> {
         count(&self.policies.counters.failures);
         let last = self.last.expect("a call gives up only after a failure");
-        NoAnswer {
-            maybe_handled: hedge::doubt::exchange(self.maybe_handled),
-            error: None,
-            reason: last.reason,
-            retry_after: last.retry_after,
-        }
+        let attempts = hedge::doubt::exchange(self.operation.record());
+        NoAnswer::new(attempts, last.reason, last.retry_after)
     }
 }
 

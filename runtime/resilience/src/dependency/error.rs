@@ -4,10 +4,15 @@ use std::error::Error;
 use std::fmt;
 use std::time::Duration;
 
+use treewarden_base::attempts::{self, Attempts};
+
 /// The error of a call to a dependency that failed or was rejected.
 ///
 /// It describes the last attempt that was made. If a policy rejects a retry, the error is still
 /// that of the attempt before.
+///
+/// Its [source](Error::source) is [`MayHaveRun`](crate::retry::MayHaveRun) if the request may have
+/// taken effect, and otherwise [`error`](Self::error).
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NoAnswer<E> {
@@ -32,6 +37,8 @@ pub struct NoAnswer<E> {
 pub enum Reason {
     /// The last attempt returned an error.
     Failed,
+    /// The last attempt returned an error, with which the dependency has forbidden a retry.
+    RetryForbidden,
     /// The last attempt took longer than the dependency's timeout.
     TimedOut,
     /// The deadline of the request or of the retry policy passed, during the last attempt or before
@@ -45,6 +52,17 @@ pub enum Reason {
     BulkheadFull,
     /// No attempt was made, because the rate limit was reached.
     RateLimited,
+}
+
+impl NoAnswer<()> {
+    pub(super) fn new(attempts: Attempts, reason: Reason, retry_after: Option<Duration>) -> Self {
+        Self {
+            maybe_handled: attempts.may_have_run(),
+            error: None,
+            reason,
+            retry_after,
+        }
+    }
 }
 
 impl<E> NoAnswer<E> {
@@ -64,6 +82,7 @@ impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Failed => "the call failed",
+            Self::RetryForbidden => "the call failed, and must not be retried",
             Self::TimedOut => "no answer in time",
             Self::DeadlineOver => "the deadline passed",
             Self::BreakerOpen => "not called, because the circuit breaker is open",
@@ -82,7 +101,7 @@ impl<E: fmt::Display> fmt::Display for NoAnswer<E> {
         }
         f.write_str(if self.maybe_handled {
             "; it may have been handled nevertheless"
-        } else if self.reason == Reason::Failed {
+        } else if matches!(self.reason, Reason::Failed | Reason::RetryForbidden) {
             // The error may be a permanent one, which the receiver's handler has returned.
             "; the request was rejected or not delivered"
         } else {
@@ -93,9 +112,6 @@ impl<E: fmt::Display> fmt::Display for NoAnswer<E> {
 
 impl<E: Error + 'static> Error for NoAnswer<E> {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
-        if self.maybe_handled {
-            crate::doubt::report();
-        }
-        self.error.as_ref().map(|error| error as _)
+        attempts::source(self.maybe_handled, self.error.as_ref())
     }
 }

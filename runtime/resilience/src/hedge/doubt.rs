@@ -1,55 +1,59 @@
-//! Passes the doubt of a failed attempt, the fact that it may have taken effect, to the others.
+//! Shares the [`Attempts`] of a hedge with the calls that it runs.
 //!
-//! A hedge returns only its last error. It cannot inspect the errors, whose type is unknown, and it
-//! cannot keep an earlier one, which may not be `Send`. A `Dependency` that gives up therefore
-//! exchanges its doubt with the hedge, through a thread-local cell that is set around each poll.
+//! A hedge returns the error of its last attempt, whose type it does not know. A `Dependency` that
+//! gives up therefore builds its error from its own attempts and those of the hedge, which it finds
+//! in a thread-local cell that is set around each poll.
 
 use std::cell::Cell;
 
+use treewarden_base::attempts::Attempts;
+
 thread_local! {
-    /// The doubt of the attempt that is being polled. Outside a hedge, `inherited` is false.
-    static POLLED: Cell<Doubt> = const { Cell::new(Doubt { inherited: false, own: false }) };
+    static POLLED: Cell<Polled> = const {
+        Cell::new(Polled { others: Attempts::NONE, own: Attempts::NONE })
+    };
 }
 
+/// The attempt of a hedge that is being polled.
 #[derive(Clone, Copy)]
-struct Doubt {
-    /// Whether another attempt has failed, and may have taken effect.
-    inherited: bool,
-    /// Whether a call of this attempt has failed, and may have taken effect.
-    own: bool,
+struct Polled {
+    /// The failed calls of the attempts that have ended. Outside a hedge, there are none.
+    others: Attempts,
+    /// The failed calls of this attempt.
+    own: Attempts,
 }
 
-/// Records the doubt of a failed call. Returns whether that call, or a failed attempt of a
-/// surrounding hedge, may have taken effect.
-pub(crate) fn exchange(maybe_handled: bool) -> bool {
-    let mut doubt = POLLED.get();
-    doubt.own |= maybe_handled;
-    POLLED.set(doubt);
-    maybe_handled || doubt.inherited
+/// Adds a failed call to a surrounding hedge. Returns its attempts together with those of the
+/// hedge's attempts that have failed.
+pub(crate) fn exchange(call: Attempts) -> Attempts {
+    let mut polled = POLLED.get();
+    polled.own = polled.own.and(call);
+    POLLED.set(polled);
+    call.and(polled.others)
 }
 
-/// Polls an attempt, whose calls inherit this doubt. Sets `own` if one of them fails in doubt.
-pub(super) fn scope<R>(inherited: bool, own: &mut bool, poll: impl FnOnce() -> R) -> R {
+/// Polls an attempt, and adds the calls that fail in the meantime to `own`.
+pub(super) fn scope<R>(others: Attempts, own: &mut Attempts, poll: impl FnOnce() -> R) -> R {
     // A hedge can run inside an attempt of another hedge.
     let outer = POLLED.get();
-    POLLED.set(Doubt {
-        inherited: inherited || outer.inherited,
-        own: false,
+    POLLED.set(Polled {
+        others: others.and(outer.others),
+        own: Attempts::NONE,
     });
 
     let restore = Restore(outer);
     let polled = poll();
-    *own |= POLLED.get().own;
+    *own = own.and(POLLED.get().own);
     drop(restore);
     polled
 }
 
-/// Returns to the outer attempt, also after a panic, and adds the inner attempt's doubt to it.
-struct Restore(Doubt);
+/// Returns to the outer attempt, also after a panic, and adds the inner attempt's calls to it.
+struct Restore(Polled);
 
 impl Drop for Restore {
     fn drop(&mut self) {
-        self.0.own |= POLLED.get().own;
+        self.0.own = self.0.own.and(POLLED.get().own);
         POLLED.set(self.0);
     }
 }

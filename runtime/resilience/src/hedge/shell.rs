@@ -5,6 +5,7 @@ use std::pin::{Pin, pin};
 use std::task::Poll;
 
 use tokio::time::{Instant, sleep_until};
+use treewarden_base::attempts::Attempts;
 
 use super::{Hedge, doubt};
 use crate::retry::Idempotency;
@@ -19,8 +20,8 @@ enum Event<R> {
 struct Running<F> {
     number: u32,
     future: Pin<Box<F>>,
-    /// Whether one of its calls to a dependency has failed, and may have taken effect.
-    is_in_doubt: bool,
+    /// The attempts of its calls to dependencies that have failed.
+    failed: Attempts,
 }
 
 impl<F> Running<F> {
@@ -28,7 +29,7 @@ impl<F> Running<F> {
         Self {
             number,
             future: Box::pin(future),
-            is_in_doubt: false,
+            failed: Attempts::NONE,
         }
     }
 }
@@ -60,7 +61,7 @@ impl Hedge {
         // still running. An operation that is not idempotent gets only the first attempt.
         let mut race = self.begin(idempotency, Instant::now().into_std());
         let mut running = vec![Running::new(1, attempt(1))];
-        let mut has_failed_in_doubt = false;
+        let mut ended = Attempts::NONE;
 
         loop {
             let hedge_at = race.hedge_at().map(Instant::from_std);
@@ -79,7 +80,7 @@ impl Hedge {
                 // A ready response needs no hedge.
                 for (index, attempt) in running.iter_mut().enumerate() {
                     let poll = || attempt.future.as_mut().poll(context);
-                    let polled = doubt::scope(has_failed_in_doubt, &mut attempt.is_in_doubt, poll);
+                    let polled = doubt::scope(ended, &mut attempt.failed, poll);
                     if let Poll::Ready(outcome) = polled {
                         return Poll::Ready(Event::Ended(index, outcome));
                     }
@@ -100,12 +101,8 @@ impl Hedge {
                     return Ok(value);
                 }
                 Event::Ended(index, Err(error)) => {
-                    let Running {
-                        number,
-                        is_in_doubt,
-                        ..
-                    } = running.remove(index);
-                    has_failed_in_doubt |= is_in_doubt;
+                    let Running { number, failed, .. } = running.remove(index);
+                    ended = ended.and(failed);
 
                     // `failed` returns `true` if no other attempt is running. A hedge only covers a
                     // slow attempt, so a failure does not start another one.

@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use treewarden_base::attempts::Effect;
+
 use crate::IdempotencyKey;
 
 /// The classification of a failure, which decides whether it is retried.
@@ -31,6 +33,21 @@ impl Class {
             retry_after: Some(retry_after),
         }
     }
+
+    /// Marks a response with which the receiver forbids a retry, even of an idempotent operation.
+    ///
+    /// This is an endless [delay](Self::after), so a `Dependency` counts it as overload.
+    #[must_use]
+    pub fn without_retry(self) -> Failed {
+        self.after(Duration::MAX)
+    }
+
+    pub(crate) fn effect(self) -> Effect {
+        match self {
+            Self::Permanent | Self::NotHandled => Effect::None,
+            Self::MaybeHandled => Effect::Possible,
+        }
+    }
 }
 
 /// A failed attempt, classified.
@@ -42,6 +59,14 @@ pub struct Failed {
     /// The delay that the receiver requested, if any. It may exceed the backoff's cap, but not the
     /// deadline.
     pub retry_after: Option<Duration>,
+}
+
+impl Failed {
+    /// Returns whether the receiver has [forbidden a retry](Class::without_retry).
+    #[must_use]
+    pub fn forbids_retry(self) -> bool {
+        self.retry_after == Some(Duration::MAX)
+    }
 }
 
 impl From<Class> for Failed {

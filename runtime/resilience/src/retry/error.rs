@@ -3,12 +3,16 @@
 use std::error::Error;
 use std::fmt;
 
+use treewarden_base::attempts::{self, Attempts};
+
 /// Why an operation is not tried again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum GiveUp {
     /// A retry would fail in the same way.
     Permanent,
+    /// The receiver has forbidden a retry.
+    Forbidden,
     /// The operation may have been handled and is not idempotent. The caller must determine its
     /// outcome before repeating it.
     NotIdempotent,
@@ -26,6 +30,7 @@ impl fmt::Display for GiveUp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             GiveUp::Permanent => "the failure is permanent",
+            GiveUp::Forbidden => "the receiver has forbidden a retry",
             GiveUp::NotIdempotent => "it may have been handled and must not be repeated",
             GiveUp::AttemptsExhausted => "no attempts are left",
             GiveUp::Deadline => "no further attempt could begin before the deadline",
@@ -36,11 +41,11 @@ impl fmt::Display for GiveUp {
 }
 
 /// The error of an operation that has failed and is not retried any more.
+///
+/// Its [source](Error::source) is [`MayHaveRun`](super::MayHaveRun) if the operation may have taken
+/// effect, and otherwise the last error.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(
-    clippy::exhaustive_structs,
-    reason = "callers take it apart, and wrap its error"
-)]
+#[non_exhaustive]
 pub struct RetryError<E> {
     /// Why it was not tried again.
     pub reason: GiveUp,
@@ -49,6 +54,31 @@ pub struct RetryError<E> {
     /// The error of the last attempt; `None` if that ran out of time, or if there was none. An
     /// earlier attempt of an idempotent operation may have been handled, even if this one was not.
     pub last: Option<E>,
+    /// Whether any attempt may have taken effect.
+    pub maybe_handled: bool,
+}
+
+impl<E> RetryError<E> {
+    #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
+    pub(super) fn new(attempts: Attempts, reason: GiveUp, last: Option<E>) -> Self {
+        Self {
+            reason,
+            attempts: attempts.count(),
+            last,
+            maybe_handled: attempts.may_have_run(),
+        }
+    }
+
+    /// Converts the error of the last attempt.
+    #[must_use]
+    pub fn map<F>(self, convert: impl FnOnce(E) -> F) -> RetryError<F> {
+        RetryError {
+            reason: self.reason,
+            attempts: self.attempts,
+            last: self.last.map(convert),
+            maybe_handled: self.maybe_handled,
+        }
+    }
 }
 
 impl<E: fmt::Display> fmt::Display for RetryError<E> {
@@ -57,6 +87,7 @@ impl<E: fmt::Display> fmt::Display for RetryError<E> {
             reason,
             attempts,
             last,
+            ..
         } = self;
         let noun = if *attempts == 1 {
             "attempt"
@@ -74,10 +105,6 @@ impl<E: fmt::Display> fmt::Display for RetryError<E> {
 
 impl<E: Error + 'static> Error for RetryError<E> {
     fn source(&self) -> Option<&(dyn Error + 'static)> {
-        // The classes of the earlier attempts are not recorded, so any of them may have run.
-        if self.attempts > 1 || self.reason == GiveUp::NotIdempotent {
-            crate::doubt::report();
-        }
-        self.last.as_ref().map(|error| error as _)
+        attempts::source(self.maybe_handled, self.last.as_ref())
     }
 }

@@ -7,6 +7,8 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use treewarden_base::attempts::Attempts;
+
 use super::config::Earns;
 use super::{Class, Failed, GiveUp, Idempotency};
 use crate::backoff::{Backoff, Delays};
@@ -67,7 +69,7 @@ impl Retry {
         Operation {
             idempotency,
             deadline: now + self.deadline,
-            attempts: 0,
+            attempts: Attempts::NONE,
             delays: self.backoff.delays(),
             paid: None,
             retry: self.clone(),
@@ -81,8 +83,7 @@ pub struct Operation {
     retry: Retry,
     idempotency: Idempotency,
     deadline: Instant,
-    /// The number of attempts started so far.
-    attempts: u32,
+    attempts: Attempts,
     delays: Delays,
     /// The budget token for the next attempt, until that attempt starts.
     paid: Option<Paid>,
@@ -155,7 +156,18 @@ impl Operation {
     /// Returns the number of attempts started so far.
     #[must_use]
     pub fn attempts(&self) -> u32 {
+        self.attempts.count()
+    }
+
+    /// Returns what is known about the attempts so far, from which the error is built.
+    #[cfg_attr(not(feature = "tokio"), allow(dead_code))]
+    pub(crate) fn record(&self) -> Attempts {
         self.attempts
+    }
+
+    /// Records a failed attempt, without deciding what follows it.
+    pub(crate) fn record_failure(&mut self, class: Class) {
+        self.attempts.fail(class.effect());
     }
 
     /// Returns the time from `now` until the deadline.
@@ -170,15 +182,15 @@ impl Operation {
         if until_deadline.is_zero() {
             return Err(GiveUp::Deadline);
         }
-        self.attempts += 1;
+        let number = self.attempts.start();
         match (self.paid.take(), &self.retry.budget) {
             (Some(paid), _) => paid.spend(),
-            (None, Some((budget, Earns::Yes))) if self.attempts == 1 => budget.deposit(now),
+            (None, Some((budget, Earns::Yes))) if number == 1 => budget.deposit(now),
             (None, _) => {}
         }
         let time_out = self.retry.attempt_timeout.unwrap_or(Duration::MAX);
         Ok(Attempt {
-            number: self.attempts,
+            number,
             key: self.idempotency.key(),
             time_left: until_deadline.min(time_out),
         })
@@ -190,16 +202,20 @@ impl Operation {
     /// The budget is checked last, so a token is withdrawn only if all other checks allow the
     /// retry.
     pub fn fail(&mut self, failed: impl Into<Failed>, now: Instant, random: u64) -> Decision {
-        let Failed { class, retry_after } = failed.into();
+        let failed = failed.into();
+        let Failed { class, retry_after } = failed;
+        self.record_failure(class);
+
         match class {
             Class::Permanent => return Decision::GiveUp(GiveUp::Permanent),
+            _ if failed.forbids_retry() => return Decision::GiveUp(GiveUp::Forbidden),
             Class::MaybeHandled if self.idempotency == Idempotency::No => {
                 return Decision::GiveUp(GiveUp::NotIdempotent);
             }
             Class::MaybeHandled | Class::NotHandled => {}
         }
 
-        if self.attempts >= self.retry.attempts_max {
+        if self.attempts.count() >= self.retry.attempts_max {
             return Decision::GiveUp(GiveUp::AttemptsExhausted);
         }
 

@@ -5,7 +5,7 @@
 //! of the Amazon Builders' Library ("Timeouts, retries, and backoff with jitter"), put in one
 //! order, which is [`Operation::fail`]:
 //!
-//! 1. A permanent failure is not retried.
+//! 1. A permanent failure is not retried, and neither is one whose receiver forbids that.
 //! 2. An operation that may have been handled is retried only if its [`Idempotency`] allows it.
 //! 3. No more attempts than `attempts_max`, the first included.
 //! 4. No wait longer than `wait_max`, if it is set.
@@ -67,3 +67,5 @@ pub use class::{Class, Failed, Idempotency};
 pub use config::RetryConfig;
 pub use error::{GiveUp, RetryError};
 pub use machine::{Attempt, Decision, Operation, Retry};
+#[doc(inline)]
+pub use treewarden_base::attempts::MayHaveRun;

@@ -47,14 +47,7 @@ impl Retry {
             let now = Instant::now().into_std();
             let this_attempt = match operation.next_attempt(now) {
                 Ok(this_attempt) => this_attempt,
-                Err(reason) => {
-                    let attempts = operation.attempts();
-                    return Err(RetryError {
-                        reason,
-                        attempts,
-                        last: last_error,
-                    });
-                }
+                Err(reason) => return Err(RetryError::new(operation.record(), reason, last_error)),
             };
 
             // The error can hold a resource, such as the connection of a response.
@@ -77,12 +70,7 @@ impl Retry {
             match operation.fail(failed, Instant::now().into_std(), self.roll()) {
                 Decision::Retry { at } => sleep_until(Instant::from_std(at)).await,
                 Decision::GiveUp(reason) => {
-                    let attempts = operation.attempts();
-                    return Err(RetryError {
-                        reason,
-                        attempts,
-                        last: last_error,
-                    });
+                    return Err(RetryError::new(operation.record(), reason, last_error));
                 }
             }
         }

@@ -327,6 +327,7 @@ fn error_message_has_the_reason_and_the_last_outcome() {
         reason: GiveUp::Deadline,
         attempts,
         last,
+        maybe_handled: attempts > 0,
     };
     let text = error(2, Some("refused")).to_string();
     assert!(
@@ -462,6 +463,7 @@ async fn run_times_out_a_hanging_attempt_and_retries() {
         reason: GiveUp::AttemptsExhausted,
         attempts: 2,
         last: None,
+        maybe_handled: true,
     };
     assert_eq!(run(hangs, &[]).await, (Err(error), vec![0, 350]));
 }
@@ -474,6 +476,7 @@ async fn run_ends_at_the_deadline_if_an_attempt_hangs() {
         reason: GiveUp::Deadline,
         attempts: 2,
         last: None,
+        maybe_handled: true,
     };
     assert_eq!((outcome, begun.elapsed()), (Err(error), ms(700)));
 }
@@ -494,6 +497,7 @@ async fn run_makes_no_attempt_after_the_callers_deadline() {
         reason: GiveUp::Deadline,
         attempts: 0,
         last: None,
+        maybe_handled: false,
     };
     assert_eq!(outcome, Err(error));
 }

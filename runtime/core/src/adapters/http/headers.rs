@@ -24,7 +24,9 @@ const TRACE_STATE: HeaderName = HeaderName::from_static("tracestate");
 const GRPC_DIGITS_MAX: usize = 8;
 const GRPC_NUMBER_MAX: u128 = 99_999_999;
 
-pub(super) fn is_grpc(headers: &HeaderMap) -> bool {
+/// Returns whether these are the headers of a gRPC call.
+#[must_use]
+pub fn is_grpc(headers: &HeaderMap) -> bool {
     text(headers, &CONTENT_TYPE).is_some_and(|kind| kind.starts_with("application/grpc"))
 }
 
@@ -33,7 +35,8 @@ fn text<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h str> {
 }
 
 /// Returns the shortest timeout in the caller's headers.
-pub(super) fn time_left(headers: &HeaderMap) -> Option<Duration> {
+#[must_use]
+pub fn time_left(headers: &HeaderMap) -> Option<Duration> {
     let grpc = text(headers, &GRPC_TIMEOUT).and_then(grpc_timeout);
     let others = TIMEOUTS_MS.iter().filter_map(|name| {
         let ms = headers.get(*name)?.to_str().ok()?.trim();

@@ -16,6 +16,7 @@ use pin_project_lite::pin_project;
 use tokio::time::{Instant, Sleep, sleep_until};
 use tower_layer::Layer;
 use tower_service::Service;
+use treewarden_resilience::retry::MayHaveRun;
 
 use super::{Refusal, headers};
 use crate::{Criticality, MessageContext, message::with_context::Scoped};
@@ -35,6 +36,11 @@ pub struct RequestLayer {
     criticality: Criticality,
     trusts_priority: bool,
 }
+
+/// The extension of a request with the deadline that its headers ask for.
+#[derive(Clone, Copy, Debug)]
+#[allow(clippy::exhaustive_structs, reason = "it is internal")]
+pub struct CallersDeadline(pub Instant);
 
 impl Default for RequestLayer {
     fn default() -> Self {
@@ -91,13 +97,17 @@ impl RequestLayer {
     }
 
     /// Builds the context for a request's asks from outer layers, this layer and the headers.
-    fn context(&self, headers: &HeaderMap, now: Instant) -> MessageContext {
+    fn context(
+        &self,
+        headers: &HeaderMap,
+        callers_deadline: Option<Instant>,
+        now: Instant,
+    ) -> MessageContext {
         let mut context = MessageContext::inherited().unwrap_or_default();
-        let times = [self.timeout, headers::time_left(headers)];
         // A timeout that overflows means no deadline.
-        let deadlines = times.into_iter().flatten();
-        let deadlines = deadlines.filter_map(|time| now.checked_add(time));
-        if let Some(deadline) = deadlines.chain(context.deadline()).min() {
+        let own_deadline = self.timeout.and_then(|time| now.checked_add(time));
+        let deadlines = [own_deadline, callers_deadline, context.deadline()];
+        if let Some(deadline) = deadlines.into_iter().flatten().min() {
             context = context.with_deadline(deadline);
         }
         let criticality = if self.trusts_priority {
@@ -165,9 +175,20 @@ where
         Poll::Ready(Ok(()))
     }
 
-    fn call(&mut self, request: Request<B>) -> Self::Future {
+    fn call(&mut self, mut request: Request<B>) -> Self::Future {
         let now = Instant::now();
-        let context = self.settings.context(request.headers(), now);
+
+        // An outer layer of this type has seen the request earlier, so its value stays.
+        let callers_time = headers::time_left(request.headers());
+        let callers_deadline = callers_time.and_then(|time| now.checked_add(time));
+        if let Some(deadline) = callers_deadline {
+            let extensions = request.extensions_mut();
+            extensions.get_or_insert(CallersDeadline(deadline));
+        }
+
+        let context = self
+            .settings
+            .context(request.headers(), callers_deadline, now);
         let deadline = context.deadline();
         let is_late = deadline.is_some_and(|deadline| deadline <= now);
         let unready = self.unready.take();
@@ -234,7 +255,11 @@ where
 fn refusal_of(error: impl Into<BoxError>) -> Refusal {
     let error = error.into();
     let refusal = Refusal::of(&*error);
-    if refusal == Refusal::Failed {
+
+    // The text of a failed call has its cause, which the response does not name.
+    let mut chain = std::iter::successors(error.source(), |&error| error.source());
+    let is_of_call = refusal == Refusal::Gone && chain.any(|link| link.is::<MayHaveRun>());
+    if refusal == Refusal::Failed || is_of_call {
         tracing::error!(%error, "a request failed");
     }
     refusal

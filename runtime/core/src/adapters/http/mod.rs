@@ -47,5 +47,9 @@ mod refusal;
 mod tonic;
 
 pub use headers::outgoing_headers;
+#[doc(hidden)]
+pub use headers::{is_grpc, time_left};
+#[doc(hidden)]
+pub use layer::CallersDeadline;
 pub use layer::{Answering, RequestLayer, RequestService};
 pub use refusal::Refusal;

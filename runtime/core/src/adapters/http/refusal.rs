@@ -6,7 +6,10 @@ use ::http::{
     HeaderValue, Response, StatusCode,
     header::{CONTENT_TYPE, RETRY_AFTER},
 };
-use treewarden_resilience::doubt;
+use treewarden_resilience::{
+    dependency::NoAnswer,
+    retry::{MayHaveRun, RetryError},
+};
 
 use crate::{AskError, PushError, RouteError, RoutedAskError, TellError};
 
@@ -32,8 +35,8 @@ pub enum Refusal {
     Busy,
     /// Its deadline has passed. 504; `DEADLINE_EXCEEDED`.
     TooLate,
-    /// The actor is stopped, its node can't be reached, or it has refused the retry of a request
-    /// that may have been handled. 502; `UNAVAILABLE`.
+    /// The actor is stopped, its node can't be reached, or a call with retries has failed and
+    /// may have been handled. 502; `UNAVAILABLE`.
     Gone,
     /// The message is larger than the mailbox may hold. 413; `RESOURCE_EXHAUSTED` with
     /// `treewarden-too-large`.
@@ -101,11 +104,27 @@ impl Refusal {
             return (*error).into();
         }
 
-        // The source of a retried call is only its last attempt, and an earlier one may have run.
-        match error.source().map_or(Self::Failed, Self::of) {
-            refusal if refusal.asks_for_retry() && doubt::is_in_chain(error) => Self::Gone,
-            refusal => refusal,
+        let Some(source) = error.source() else {
+            return Self::Failed;
+        };
+        if !source.is::<MayHaveRun>() {
+            return Self::of(source);
         }
+
+        // The last attempt can tell a timeout from a crash, but it cannot deny an effect.
+        let last = Self::of_last::<AskError>(error);
+        let last = last.or_else(|| Self::of_last::<RoutedAskError>(error));
+        last.filter(|last| !last.asks_for_retry())
+            .unwrap_or(Self::Gone)
+    }
+
+    /// Classifies the last attempt of a call whose attempts fail with an `E`.
+    fn of_last<E: Error + 'static>(call: &(dyn Error + 'static)) -> Option<Self> {
+        let last = match call.downcast_ref::<NoAnswer<E>>() {
+            Some(no_answer) => &no_answer.error,
+            None => &call.downcast_ref::<RetryError<E>>()?.last,
+        };
+        last.as_ref().map(|last| Self::of(last))
     }
 
     /// Builds a response without a body, for gRPC or plain HTTP.

@@ -266,7 +266,20 @@ impl Model {
     ) -> impl Future<Output = Result<(), Error>> + 'a {
         self.check_admission(request);
 
+        let is_forbidden = |seen: &Seen| matches!(seen.fate, Fate::Failed(Error::HalfDone));
+        self.check(
+            "no attempt follows a response that forbids a retry",
+            !attempts
+                .borrow()
+                .iter()
+                .any(|seen| is_forbidden(seen) && seen.dropped_at.is_none()),
+            String::new,
+        );
+
+        // Invalid requests fail in two ways by turns.
+        let is_odd = self.ledger.borrow().first_attempts % 2 == 1;
         let fate = match self.upstream.mode.get() {
+            Mode::Healthy if request.is_invalid && is_odd => Fate::Failed(Error::HalfDone),
             Mode::Healthy if request.is_invalid => Fate::Failed(Error::Invalid),
             _ => self.upstream.receive(),
         };
@@ -419,7 +432,8 @@ impl Model {
         let waited = last.and_then(|last| Some(last.dropped_at? - last.began));
         let is_past_deadline = request.deadline.is_some_and(|deadline| now >= deadline);
         let is_true = match failure.reason {
-            Reason::Failed => last_error.is_some(),
+            Reason::Failed => last_error.is_some_and(|error| error != Error::HalfDone),
+            Reason::RetryForbidden => last_error == Some(Error::HalfDone),
             Reason::TimedOut => waited.is_some(),
             // The deadline of the retry policy leaves room for three whole attempts.
             Reason::DeadlineOver => is_past_deadline || attempts.len() > 3,

@@ -32,6 +32,8 @@ pub(super) enum Error {
     Invalid,
     Refused,
     Reset,
+    /// The service has done a part of the work, and forbids a retry.
+    HalfDone,
     RetryLater(Duration),
 }
 
@@ -41,6 +43,7 @@ impl Error {
             Self::Invalid => Class::Permanent.into(),
             Self::Refused => Class::NotHandled.into(),
             Self::Reset => Class::MaybeHandled.into(),
+            Self::HalfDone => Class::MaybeHandled.without_retry(),
             Self::RetryLater(wait) => Class::NotHandled.after(wait),
         }
     }
@@ -56,7 +59,7 @@ pub(super) enum Fate {
 
 impl Fate {
     pub(super) fn has_effect(self) -> bool {
-        !matches!(self, Self::Failed(error) if error != Error::Reset)
+        !matches!(self, Self::Failed(error) if !matches!(error, Error::Reset | Error::HalfDone))
     }
 
     pub(super) async fn response(self) -> Result<(), Error> {
