@@ -27,7 +27,7 @@ impl Arguments {
     pub(super) fn decode<A: DeserializeOwned>(&self) -> Result<A, codec::Error> {
         match (&self.message_pack, &self.postcard) {
             (Some(bytes), _) => named::from_bytes(bytes),
-            (None, Some(bytes)) => codec::from_bytes(bytes),
+            (None, Some(bytes)) => codec::from_all_bytes(bytes),
             (None, None) => Err(codec::Error::Named("the request has no arguments".into())),
         }
     }

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use treewarden_base::random::Random;
-use treewarden_cluster::remote::{LinkCount, SharedBytes};
+use treewarden_cluster::remote::{LinkCount, RemoteMessage, SharedBytes};
+use treewarden_runtime::{Actor, AskError, Context, Failure, Reply};
 use treewarden_test_support::seeds::seeds;
 
 use super::*;
@@ -195,4 +196,93 @@ async fn random_value_arrives_unchanged_or_is_refused_by_its_sender() {
 
     assert_eq!(node.counters().count(LinkCount::MessagesNacked), 0);
     assert!(refusals <= 1 + seeds.count() / 3, "{refusals} refusals");
+}
+
+/// Requests the reply for a seed, in postcard. Its two ends can disagree about the type.
+#[derive(Serialize, Deserialize)]
+#[serde(bound = "R: Serialize + DeserializeOwned")]
+struct InPostcard<R: Send + 'static>(u64, Reply<R>);
+
+impl<R: Serialize + DeserializeOwned + Send + 'static> RemoteMessage for InPostcard<R> {
+    const NAME: &'static str = "test/reply-in-postcard";
+    const VERSION: u32 = 1;
+}
+
+#[derive(Serialize, Deserialize, treewarden_macros::RemoteMessage)]
+#[remote(name = "test/reply-with-names", crate = facade)]
+struct WithNames(u64, Reply<Shape>);
+
+/// Replies to both kinds of request.
+struct Source<M>(fn(M));
+
+impl<M: Send + 'static> Actor for Source<M> {
+    type Msg = M;
+    type Error = Failure;
+
+    async fn handle(&mut self, request: M, _: &mut Context<Self>) -> Result<(), Failure> {
+        self.0(request);
+        Ok(())
+    }
+}
+
+/// Postcard would decode each variant after the first as the next one.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+enum Payment {
+    Pending,
+    #[serde(skip)]
+    #[allow(dead_code)]
+    Unchecked,
+    Declined,
+    Approved,
+}
+
+fn payments_of_seed(seed: u64) -> (Shape, Vec<Payment>) {
+    let payments = match seed % 4 {
+        0 => vec![Payment::Pending, Payment::Declined],
+        _ => vec![Payment::Pending],
+    };
+    (shape(&mut Random::new(seed), 1), payments)
+}
+
+#[tokio::test]
+async fn random_reply_arrives_unchanged_or_its_ask_fails() {
+    let node = start("a", &[]).await;
+    let postcard = Source(|InPostcard(seed, reply)| reply.send(payments_of_seed(seed)));
+    let named = Source(|WithNames(seed, reply)| reply.send(shape_of_seed(seed)));
+    let (postcard, named) = (node.system().spawn(postcard), node.system().spawn(named));
+    node.expose("postcard", &postcard).unwrap();
+    node.expose("named", &named).unwrap();
+    let postcard = node.remote(&node.id(), "postcard");
+    let named = node.remote(&node.id(), "named");
+
+    let mut arrivals = [0, 0];
+    for seed in seeds(1000) {
+        let reply = postcard.ask(|reply| InPostcard::<(Shape, Vec<Payment>)>(seed, reply));
+        if let Ok(reply) = soon(reply).await {
+            assert_eq!(reply, payments_of_seed(seed), "{seed}");
+            arrivals[0] += 1;
+        }
+        if let Ok(reply) = soon(named.ask(|reply| WithNames(seed, reply))).await {
+            assert_eq!(reply, shape_of_seed(seed), "{seed}");
+            arrivals[1] += 1;
+        }
+    }
+    let expected = seeds(1000).count() / 4;
+    assert!(
+        arrivals.iter().all(|count| *count >= expected),
+        "{arrivals:?}"
+    );
+}
+
+#[tokio::test]
+async fn postcard_reply_with_a_further_field_fails_its_ask() {
+    let node = start("a", &[]).await;
+    let items =
+        Source(|InPostcard(_, reply)| reply.send(vec![(1_u64, 500_u64, 3_u64), (2, 900, 1)]));
+    let items = node.system().spawn(items);
+    node.expose("items", &items).unwrap();
+
+    let older = node.remote(&node.id(), "items");
+    let reply = soon(older.ask(|reply| InPostcard::<Vec<(u64, u64)>>(0, reply))).await;
+    assert_eq!(reply, Err(AskError::NoReply.into()));
 }

@@ -258,17 +258,7 @@ pub(crate) fn recycle(bytes: Vec<u8>) {
 /// deeper than [`DEPTH_MAX`].
 #[inline]
 pub fn from_postcard<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
-    match codec::take_from_bytes(bytes) {
-        Ok((value, [])) => Ok(value),
-        Ok((value, rest)) => {
-            drop(value);
-            Err(CodecError::Failed(format!(
-                "{} bytes remain after the value",
-                rest.len()
-            )))
-        }
-        Err(error) => Err(undecodable(&error)),
-    }
+    codec::from_all_bytes(bytes).map_err(|error| undecodable(&error))
 }
 
 #[cold]

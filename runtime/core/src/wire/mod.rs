@@ -222,7 +222,7 @@ impl<T: DeserializeOwned + Send + 'static> Serialize for Reply<T> {
             ));
         };
 
-        let mut decode: fn(&[u8]) -> Result<T, codec::Error> = |bytes| codec::from_bytes(bytes);
+        let mut decode: fn(&[u8]) -> Result<T, codec::Error> = |bytes| codec::from_all_bytes(bytes);
         if const { named::is_possible::<S::Error>() } && named::is_in_use() {
             decode = |bytes| named::from_bytes(bytes);
         }
@@ -249,34 +249,21 @@ impl<T: DeserializeOwned + Send + 'static> Serialize for Reply<T> {
     }
 }
 
-impl<'de, T: Serialize + Send + 'static> Deserialize<'de> for Reply<T> {
+/// The answer must be decodable too, so that it can get a [trial](codec::trial) before it is sent.
+impl<'de, T: Serialize + DeserializeOwned + Send + 'static> Deserialize<'de> for Reply<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         // The constant check keeps the compiler from generating MessagePack code for the replies
         // of a postcard message.
         if const { named::is_possible::<D::Error>() } {
-            import_reply(deserializer, named::to_vec)
+            import_reply(deserializer, named::to_tried_vec)
         } else {
-            import_reply(deserializer, codec::to_vec)
+            import_reply(deserializer, codec::to_tried_vec)
         }
     }
 }
 
-/// Deserializes a reply whose answer gets a [trial](codec::trial). `Deserialize` cannot do that,
-/// because it does not require that the answer can be decoded.
-///
-/// # Errors
-///
-/// Fails outside [`receive`].
-pub fn deserialize_tried_reply<'de, T, D>(deserializer: D) -> Result<Reply<T>, D::Error>
-where
-    T: Serialize + DeserializeOwned + Send + 'static,
-    D: Deserializer<'de>,
-{
-    import_reply(deserializer, named::to_tried_vec)
-}
-
 /// `encode_named` encodes the answer if the message is in MessagePack.
-fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
+fn import_reply<'de, T: Serialize + DeserializeOwned + Send + 'static, D: Deserializer<'de>>(
     deserializer: D,
     encode_named: fn(&T) -> Result<Vec<u8>, codec::Error>,
 ) -> Result<Reply<T>, D::Error> {
@@ -297,7 +284,7 @@ fn import_reply<'de, T: Serialize + Send + 'static, D: Deserializer<'de>>(
     IMPORTED.store(IMPORTED.load().wrapping_add(1));
 
     // The reply uses the encoding of its message.
-    let mut encode: fn(&T) -> Result<Vec<u8>, codec::Error> = codec::to_vec;
+    let mut encode: fn(&T) -> Result<Vec<u8>, codec::Error> = codec::to_tried_vec;
     if named::is_in_use() {
         encode = encode_named;
     }

@@ -20,10 +20,7 @@ const REPLY: &str = "@";
 /// Generates `Serialize`, `Deserialize` and `RemoteMessage` for the message enum.
 pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
     let Names {
-        message,
-        inherited,
-        runtime,
-        ..
+        message, inherited, ..
     } = &input.names;
     let cluster = &wire_type.cluster;
     let remote_message = wire_type.implement(message);
@@ -46,7 +43,6 @@ pub(super) fn expand(input: &Input, wire_type: &WireType) -> TokenStream {
         #[allow(clippy::all, dead_code, unreachable_code, unused_imports, unused_variables)]
         const _: () = {
             use #cluster::__private::serde as __serde;
-            use #runtime::wire::deserialize_tried_reply as __deserialize_reply;
 
             #[derive(__serde::Serialize)]
             #[serde(crate = "__serde")]
@@ -120,9 +116,7 @@ impl Parts {
 
         let mut keys = wire_names(&method.fields().map(|(name, _)| name).collect::<Vec<_>>());
         let mut types: Vec<TokenStream> = method.fields().map(|(_, ty)| quote!(#ty)).collect();
-        let mut decoders = vec![TokenStream::new(); keys.len()];
         if let Some(answer) = method.answer() {
-            decoders.push(quote!(deserialize_with = "__deserialize_reply"));
             keys.push(REPLY.to_owned());
             types.push(quote!(#runtime::Reply<#answer>));
         }
@@ -137,7 +131,7 @@ impl Parts {
             #inherited #variant { #(#[serde(rename = #keys)] #fields: &'message #types,)* },
         });
         self.owned.extend(quote! {
-            #inherited #variant { #(#[serde(rename = #keys, #decoders)] #fields: #types,)* },
+            #inherited #variant { #(#[serde(rename = #keys)] #fields: #types,)* },
         });
         self.to_wire.extend(quote! {
             #inherited Self::#variant { #(#positions: ref #fields,)* } => __Borrowed::#variant { #(#fields,)* },

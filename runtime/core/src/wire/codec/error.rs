@@ -17,6 +17,8 @@ pub enum Error {
     OutputFull,
     /// The input ends within the value.
     CutOff,
+    /// This many bytes of the input follow the value.
+    Remainder(usize),
     /// The input contains an invalid item of this kind.
     Invalid(&'static str),
     /// The input has the number of a variant that the enum cannot decode.
@@ -29,7 +31,7 @@ pub enum Error {
     UnknownLength,
     /// `skip_serializing_if` has omitted this field, which postcard could not decode.
     SkippedField(&'static str),
-    /// MessagePack, or the type's `Serialize` or `Deserialize`, failed with this message.
+    /// A trial, MessagePack, or the type's `Serialize` or `Deserialize`, failed with this message.
     Named(Box<str>),
 }
 
@@ -47,6 +49,7 @@ impl fmt::Display for Error {
             ),
             Self::OutputFull => f.write_str("the encoded value exceeds its size limit"),
             Self::CutOff => f.write_str("the data ends before the value is complete"),
+            Self::Remainder(bytes) => write!(f, "{bytes} bytes remain after the value"),
             Self::Invalid(item) => write!(f, "the data contains an invalid {item}"),
             Self::UnknownVariant => f.write_str(
                 "the data has a variant that the enum lacks; if the enum uses `#[serde(skip)]`, \

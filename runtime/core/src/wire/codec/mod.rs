@@ -49,17 +49,27 @@ pub fn to_vec<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, Error> {
 ///
 /// Returns the cause if the value fails to encode or fails its trial.
 pub fn try_out<T: Serialize + DeserializeOwned + 'static>(value: &T) -> Result<(), String> {
-    trial::begin();
-    let bytes = to_flavor(value, Vec::new()).map_err(|error| error.to_string())?;
-    if !trial::is_needed() {
-        return Ok(());
-    }
+    to_tried_vec(value)
+        .map(drop)
+        .map_err(|error| error.to_string())
+}
 
-    let decode = |bytes: &[u8]| -> Result<trial::Reencode, String> {
-        let value: T = from_bytes(bytes).map_err(|error| error.to_string())?;
-        Ok(Box::new(move || to_vec(&value).is_ok()))
-    };
-    trial::run(&bytes, Site::current(), decode).map_err(|failed| failed.to_string())
+/// Encodes `value` into a new buffer, unless it fails its [`trial`].
+pub(crate) fn to_tried_vec<T: Serialize + DeserializeOwned + 'static>(
+    value: &T,
+) -> Result<Vec<u8>, Error> {
+    trial::begin();
+    let bytes = to_flavor(value, Vec::new())?;
+
+    if trial::is_needed() {
+        let decode = |bytes: &[u8]| -> Result<trial::Reencode, String> {
+            let value: T = from_all_bytes(bytes).map_err(|error| error.to_string())?;
+            Ok(Box::new(move || to_vec(&value).is_ok()))
+        };
+        let tried = trial::run(&bytes, Site::current(), decode);
+        tried.map_err(|failed| Error::Named(failed.to_string().into()))?;
+    }
+    Ok(bytes)
 }
 
 /// Encodes a message into `output`, and records whether it [needs a trial](trial::is_needed).
@@ -91,6 +101,16 @@ fn encode<T: Serialize + ?Sized, F: Flavor>(
 #[inline]
 pub fn from_bytes<'de, T: Deserialize<'de>>(bytes: &'de [u8]) -> Result<T, Error> {
     take_from_bytes(bytes).map(|(value, _rest)| value)
+}
+
+/// Decodes bytes that must be exactly one value. Further bytes show that the writer had another
+/// type, so the fields that were read may be wrong too.
+#[inline]
+pub fn from_all_bytes<'de, T: Deserialize<'de>>(bytes: &'de [u8]) -> Result<T, Error> {
+    match take_from_bytes(bytes)? {
+        (value, []) => Ok(value),
+        (_, rest) => Err(Error::Remainder(rest.len())),
+    }
 }
 
 /// Decodes a value from the start of `bytes`, and returns it with the rest.
