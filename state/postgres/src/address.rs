@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tokio_postgres::Config;
 use tokio_postgres::config::TargetSessionAttrs;
+use treewarden_base::secret;
 
 use crate::parameters::{Environment, Parameters};
 use crate::tls::Tls;
@@ -90,6 +91,12 @@ impl Address {
         home: Option<PathBuf>,
     ) -> Result<Self, AddressError> {
         let mut parameters = Parameters::parse(url)?;
+        if parameters.password.is_none() {
+            let password = secret::read("PGPASSWORD", |name| environment(name).map(Into::into));
+            let password = password.map_err(AddressError::new)?;
+            parameters.password = password.filter(|it| !it.is_empty()).map(String::into_bytes);
+        }
+
         parameters.add_defaults(environment);
         let address = Self::new(&parameters, environment, home);
         address.map_err(|error| error.with_variables(&parameters.variables))

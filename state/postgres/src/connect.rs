@@ -157,13 +157,9 @@ impl Address {
             }
         }
 
-        // Like libpq, this never uses TLS on a Unix socket, whatever `sslmode` is.
-        let modes = if server.is_socket() {
-            &[SslMode::Disable]
-        } else {
-            self.tls.attempts()
-        };
         for ip in ips {
+            // Like libpq, this never uses TLS on a Unix socket, whatever `sslmode` is.
+            let modes = ip.map_or(&[SslMode::Disable][..], |ip| self.tls.attempts(ip));
             let mut config = self.config_for(server);
             let peer = match ip {
                 Some(ip) => {
@@ -251,7 +247,13 @@ impl Address {
                     .into(),
             ),
 
-            // tokio-postgres raises these two errors itself, and gives them no code.
+            // tokio-postgres raises these errors itself, and gives them no code.
+            (None, _) if text.contains("does not support TLS") => (
+                Denied,
+                "turn on TLS in the server, or on a private network add sslmode=disable to the \
+                 address"
+                    .into(),
+            ),
             (None, _) if text.contains("password missing") => (
                 Denied,
                 "set a password in the address, in PGPASSWORD or in the password file".into(),

@@ -3,8 +3,8 @@
 //! **Maturity: internal.** The API can change in any version.
 //!
 //! An [`Address`] combines a connection URL with libpq's environment variables and default files,
-//! and opens connections. It is stricter than libpq in one respect: `sslmode=prefer`, `require`
-//! and `verify-ca` verify both the server's certificate and its host name, unless the URL contains
+//! and opens connections. It is stricter than libpq about TLS: a server beyond loopback needs it by
+//! default, and `sslmode=prefer`, `require` and `verify-ca` verify both the server's certificate and its host name, unless the URL contains
 //! `uselibpqcompat=true`.
 //!
 //! No error, log message or `Debug` output contains the password.

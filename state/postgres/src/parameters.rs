@@ -218,9 +218,8 @@ impl Parameters {
                 continue;
             };
 
-            // The password is stored apart from `values`, so `get` cannot tell whether it is set.
+            // `Address::parse_in` reads the password, which can also be in a file.
             if name == "password" {
-                self.password.get_or_insert(value.into_bytes());
                 continue;
             }
 
@@ -236,10 +235,14 @@ impl Parameters {
                 "host" | "hostaddr" | "port" | "dbname" | "user" if names_host => {
                     Some("the PostgreSQL address names a host; add the value to the address")
                 }
-                "sslmode" if matches!(&*value, "disable" | "allow") && !follows_libpq => Some(
-                    "it would turn off the verification of the PostgreSQL server; to confirm that, \
+                "sslmode"
+                    if matches!(&*value, "disable" | "allow" | "prefer") && !follows_libpq =>
+                {
+                    Some(
+                        "it would turn off the verification of the PostgreSQL server; to confirm that, \
                      set sslmode or uselibpqcompat=true in the address",
-                ),
+                    )
+                }
                 // If verification is demanded, a missing file must fail the connection instead of
                 // being ignored. `system` is not a file name.
                 "sslrootcert" if is_verified || value == "system" => None,

@@ -1,5 +1,6 @@
 //! The TLS options of an address: when to encrypt, what to verify, and which files to use.
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -15,6 +16,8 @@ use crate::verifier::{Check, SystemRoots, Verifier};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Mode {
+    /// The default: `Prefer` on loopback, and `VerifyFull` elsewhere.
+    ByDistance,
     Disable,
     Allow,
     Prefer,
@@ -73,7 +76,11 @@ impl Tls {
             }
             Some("disable") => Mode::Disable,
             Some("allow") => Mode::Allow,
-            Some("prefer") | None => Mode::Prefer,
+            Some("prefer") => Mode::Prefer,
+            None if is_libpq => Mode::Prefer,
+            // An address that names a CA expects a server with a certificate.
+            None if !matches!(roots, Roots::Default) => Mode::VerifyFull,
+            None => Mode::ByDistance,
             Some("require") => Mode::Require,
             Some("verify-ca") => Mode::VerifyCa,
             Some(_) => {
@@ -98,8 +105,10 @@ impl Tls {
     }
 
     /// Returns the ways to connect to one server over TCP, in the order in which to try them.
-    pub(crate) fn attempts(&self) -> &'static [SslMode] {
+    pub(crate) fn attempts(&self, ip: IpAddr) -> &'static [SslMode] {
         match self.mode {
+            Mode::ByDistance if ip.to_canonical().is_loopback() => &[SslMode::Prefer],
+            Mode::ByDistance => &[SslMode::Require],
             Mode::Disable => &[SslMode::Disable],
             Mode::Allow => &[SslMode::Disable, SslMode::Prefer],
             Mode::Prefer if self.is_libpq => &[SslMode::Prefer, SslMode::Disable],

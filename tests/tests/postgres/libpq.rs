@@ -257,6 +257,40 @@ async fn each_sslmode_follows_libpq_with_a_private_ca() {
 }
 
 #[tokio::test]
+async fn server_beyond_loopback_needs_verified_tls_by_default() {
+    let Some(f) = Fixture::start("san", &[]) else {
+        return;
+    };
+    // Linux connects this address to loopback, but it is not a loopback address.
+    let distant = format!("{NAMED}/postgres?hostaddr=0.0.0.0");
+    let with_ca = "sslrootcert=~/ca.crt";
+    assert_eq!(f.connect(&distant).await.0, Refused);
+    assert_eq!(
+        f.connect(&format!("{distant}&{with_ca}")).await.0,
+        Encrypted
+    );
+
+    f.serve("san", "ssl = off");
+    for case in [
+        distant.clone(),
+        format!("PGSSLMODE=prefer {distant}"),
+        format!("{NAMED}/postgres?{with_ca}"),
+    ] {
+        let (outcome, error) = f.connect(&case).await;
+        assert!(
+            outcome == Refused && error.contains("sslmode=disable"),
+            "{case}: {error}"
+        );
+    }
+    for case in [
+        format!("{distant}&sslmode=disable"),
+        format!("{NAMED}/postgres"),
+    ] {
+        assert_eq!(f.connect(&case).await.0, Plain, "{case}");
+    }
+}
+
+#[tokio::test]
 async fn certificates_from_the_postgresql_manual_are_verified() {
     let Some(f) = Fixture::start("self", &[]) else {
         return;
@@ -304,6 +338,9 @@ async fn credentials_come_from_the_url_the_environment_or_default_files() {
     );
     f.same(&format!("PGPASSFILE=~/passwords {password}"), Encrypted)
         .await;
+    f.write("password", format!("{PASSWORD}\n"));
+    let in_file = format!("PGPASSWORD_FILE=~/password {password}");
+    assert_eq!(f.connect(&in_file).await.0, Encrypted);
     let missing = "PGSSLCERT=~/missing PGSSLROOTCERT=~/missing";
     let socket = f.server.url().replace("postgres://", "");
     f.same(&format!("{missing} {socket}"), Plain).await;

@@ -167,6 +167,39 @@ fn replicas_work_through_a_pooler_with_least_privilege() {
 }
 
 #[test]
+fn role_that_can_only_read_gets_no_secrets() {
+    let Some((server, url)) = server() else {
+        return;
+    };
+    server.sql("CREATE ROLE analyst IN ROLE pg_read_all_data");
+    let keys = |role: &str| {
+        let counted = server.sql(&format!(
+            "SET ROLE {role}; SELECT count(*) FROM shop.cluster_entry \
+             WHERE position('PRIVATE KEY'::bytea IN value) > 0"
+        ));
+        counted.lines().last().unwrap().to_owned()
+    };
+    let first = Process::replica(&url).ready();
+    assert_eq!([keys("NONE"), keys("analyst")], ["1", "0"]);
+
+    // Row security does not cover the samples of the planner, which omit values of this size.
+    let samples = "ANALYZE shop.cluster_entry; SELECT count(*) FROM pg_stats WHERE attname = 'value' \
+                   AND concat(most_common_vals, histogram_bounds) ~ encode('PRIVATE KEY', 'hex')";
+    assert_eq!(server.sql(samples).lines().last(), Some("0"));
+
+    // The table of an earlier release gets the policy while its replicas run.
+    server.sql(
+        "DROP POLICY secrets ON shop.cluster_entry;
+         ALTER TABLE shop.cluster_entry DISABLE ROW LEVEL SECURITY",
+    );
+    assert_eq!(keys("analyst"), "1");
+    let second = Process::replica(&url).ready();
+    assert_eq!(keys("analyst"), "0");
+    first.add_to_all(1);
+    assert_eq!(second.add_to_all(1), 2 * KEYS);
+}
+
+#[test]
 fn replicas_start_together_with_any_default_isolation() {
     let Some((server, url)) = server() else {
         return;

@@ -216,10 +216,13 @@ async fn exists(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     has_all(client, schema, &["cluster_entry"]).await
 }
 
-/// Returns whether the schema has both tables, and a function that supports evictions.
+/// Returns whether the schema has both tables, a function that supports evictions, and the policy
+/// that hides the secrets.
 async fn is_current(client: &Client, schema: &Schema) -> Result<bool, Failure> {
     let select = "SELECT FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_namespace n ON n.oid = p.pronamespace \
-                  WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ '<<eviction>>'";
+                  JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = 'cluster_entry' \
+                  WHERE n.nspname = $1 AND p.proname = 'cluster_exchange' AND p.prosrc ~ '<<eviction>>' \
+                  AND c.relrowsecurity";
     let name = [(&schema.name() as _, Type::TEXT)];
     Ok(client.execute_typed(select, &name).await? > 0
         && has_all(client, schema, &["cluster_entry", "cluster_renewal"]).await?)
@@ -261,8 +264,8 @@ async fn create(link: &Link) -> Result<(), Failure> {
 
             // Every stored version of the function has the same arguments and results.
             tracing::warn!(
-                "failed to update the table for replicas, which therefore lacks evictions and the \
-                 fixes of this release: {reason}"
+                "failed to update the table for replicas, which may therefore lack evictions, and \
+                 show the cluster's secrets to every role that can read it: {reason}"
             );
             Ok(())
         }

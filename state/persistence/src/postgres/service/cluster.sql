@@ -1,5 +1,5 @@
 -- The keys and leases through which the replicas of an app coordinate. The table also has the
--- cluster's secrets, so a role that can read it can join the cluster.
+-- cluster's secrets, which the policy at the end of this script hides from mere readers.
 CREATE TABLE IF NOT EXISTS cluster_entry (
     name text COLLATE "C" PRIMARY KEY,
     revision bigint NOT NULL,  -- The revision of a key, or the fencing token of a lease.
@@ -265,5 +265,24 @@ BEGIN
     END LOOP;
     request := 0;
     RETURN NEXT;
+END
+$$;
+
+-- Only a role that may write the table sees the secrets. Running replicas wait while this waits for
+-- its lock, so it gives up quickly, and the next replica that starts tries again.
+DO $$
+DECLARE
+    timeout_before constant text := current_setting('lock_timeout');
+BEGIN
+    IF NOT (SELECT relrowsecurity FROM pg_class WHERE oid = 'cluster_entry'::regclass) THEN
+        PERFORM set_config('lock_timeout', '300', true);
+        ALTER TABLE cluster_entry ENABLE ROW LEVEL SECURITY;
+        DROP POLICY IF EXISTS secrets ON cluster_entry;
+        CREATE POLICY secrets ON cluster_entry
+            USING (name <> 'secrets' OR has_table_privilege('cluster_entry'::regclass, 'UPDATE'));
+        PERFORM set_config('lock_timeout', timeout_before, true);
+    END IF;
+EXCEPTION WHEN lock_not_available THEN
+    RAISE WARNING 'failed to hide the secrets in cluster_entry, because a long transaction uses the table';
 END
 $$;
