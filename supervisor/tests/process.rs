@@ -164,3 +164,33 @@ async fn readiness_line_is_found_after_a_progress_bar() {
     let tree = start_script(script, |line| line == "ready").await;
     tree.unwrap().shutdown().await;
 }
+
+#[tokio::test]
+async fn process_gets_only_the_secrets_that_its_command_sets() {
+    const INHERITED: &str = "inherited-s3cret";
+    if std::env::var("TREEWARDEN_TOKEN").as_deref() != Ok(INHERITED) {
+        let names = [
+            "TREEWARDEN_TOKEN",
+            "TREEWARDEN__DATABASE_URL_FILE",
+            "PGPASSWORD",
+            "OTHER",
+        ];
+        let mut with_secrets = treewarden_test_support::this_test();
+        with_secrets.envs(names.map(|name| (name, INHERITED)));
+        let output = with_secrets.output().unwrap();
+        return assert!(output.status.success(), "{output:?}");
+    }
+
+    let process = Process::new(|| {
+        let script = "echo $TREEWARDEN_TOKEN,$TREEWARDEN__DATABASE_URL_FILE,$PGPASSWORD,$OTHER";
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", script]).env("PGPASSWORD", "own");
+        command
+    });
+    let (seen, line) = std::sync::mpsc::channel();
+    let process = process.ready_when(move |line| seen.send(line.to_owned()).is_ok());
+    let child = Child::process("echo", process).restart(Restart::Temporary);
+    let app = Supervisor::one_for_one("app").child(child);
+    app.start(&system()).await.unwrap().shutdown().await;
+    assert_eq!(line.try_recv(), Ok(format!(",,own,{INHERITED}")));
+}

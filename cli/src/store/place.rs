@@ -187,7 +187,7 @@ pub(super) fn is_address(argument: &OsStr) -> bool {
     let text = argument.to_string_lossy();
     let begins = |scheme| text.starts_with(scheme);
     text.contains("://")
-        || text.contains("password=")
+        || text.to_ascii_lowercase().contains("password=")
         || begins("postgres:")
         || begins("postgresql:")
 }
@@ -256,6 +256,7 @@ mod tests {
             ("postgresqll://app:s3cret@db/shop", None, "postgres://"),
             ("postgres:/app:s3cret@db/shop", None, "postgres://"),
             ("host=db password=s3cret", None, "postgres://"),
+            ("Host=db;Password=s3cret", None, "postgres://"),
             ("postgres://db/shop", Some(""), "1 to 63"),
             ("postgres://db/shop", Some("pg_carts"), "pg_"),
             (

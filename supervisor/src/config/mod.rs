@@ -142,7 +142,8 @@ impl<T: Serialize> Config<T> {
     /// out. The settings for the future children of dynamic supervisors come last. If dynamic
     /// children share a path, the first one is shown, and comments list the values that differ.
     ///
-    /// Mark secrets with `#[serde(skip_serializing)]` to keep them out of the result.
+    /// It hides the password in a URL, and a text whose name ends in a word such as `password`,
+    /// `secret` or `token`. Mark other secrets with `#[serde(skip_serializing)]`.
     ///
     /// # Errors
     ///

@@ -4,6 +4,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use serde::Serialize;
+use treewarden_base::secret;
 
 use super::{
     document::{Names, Places},
@@ -34,7 +35,7 @@ pub(super) fn own(own: &impl Serialize, places: &Places) -> String {
 
     let mut text = String::new();
     let mut section = Names::new();
-    for (names, value) in fields {
+    for (names, mut value) in fields {
         let Some((name, sections)) = names.split_last() else {
             continue;
         };
@@ -43,9 +44,31 @@ pub(super) fn own(own: &impl Serialize, places: &Places) -> String {
             let name: Vec<_> = section.iter().map(|name| key(name)).collect();
             text += &format!("\n[{}]\n", name.join("."));
         }
+        let is_secret = names.iter().any(|name| secret::is_named_as_secret(name));
+        hide_secrets(is_secret, &mut value);
         text += &line(&key(name), &value.to_string(), places.get(&names));
     }
     text
+}
+
+/// Hides the texts that are named as secrets, and the passwords in URLs.
+fn hide_secrets(is_secret: bool, value: &mut toml::Value) {
+    match value {
+        toml::Value::String(text) if text.is_empty() => {}
+        toml::Value::String(text) if is_secret => {
+            *text = secret::HIDDEN.into();
+        }
+        toml::Value::String(text) => *text = secret::hide_in_url(text),
+        toml::Value::Array(items) => items
+            .iter_mut()
+            .for_each(|item| hide_secrets(is_secret, item)),
+        toml::Value::Table(fields) => {
+            for (name, value) in fields {
+                hide_secrets(is_secret || secret::is_named_as_secret(name), value);
+            }
+        }
+        _ => {}
+    }
 }
 
 /// Formats a name as a TOML key, with quotes if necessary.

@@ -434,6 +434,26 @@ async fn unknown_path_or_field_fails_the_start() {
 }
 
 #[tokio::test]
+async fn shown_settings_have_no_passwords() {
+    #[derive(Serialize, Deserialize)]
+    struct Connections {
+        database: String,
+        mirrors: Vec<String>,
+        api_token: String,
+        secrets: std::collections::BTreeMap<String, String>,
+    }
+    let toml = "database = 'postgres://app:s3cret@db/shop'
+        mirrors = ['https://mirror/?password=s3cret']
+        api_token = 's3cret'
+        secrets.bank = 's3cret'";
+
+    let config = Sources::new().text(toml).read::<Connections>().unwrap();
+    let shown = config.show(&shop()).unwrap();
+    assert!(shown.contains("postgres://app:***@db/shop"), "{shown}");
+    assert!(!shown.contains("s3cret"), "{shown}");
+}
+
+#[tokio::test]
 async fn shown_settings_read_back_as_the_same_configuration() {
     let toml = "listen = \"0.0.0.0:80\"\n[tree.\"/shop/payments\"]\nworkers = 3\n";
     let variables = [

@@ -108,6 +108,7 @@ fn others_alive(system: &System) -> u64 {
 
 fn help(signal: &str, seconds: u64) -> Result<Helper, String> {
     let mut command = Command::new("sh");
+    treewarden_base::secret::withhold(&mut command);
     command
         .args(["-c", HELPER, "chaos-helper"])
         .args([std::process::id().to_string(), signal.into()])

@@ -103,6 +103,9 @@ impl Process {
     /// input, call `command.stdin(Stdio::inherit())`. The child runs in a background process group,
     /// so it is suspended if it reads from a terminal.
     ///
+    /// The process does not inherit the variables from which Treewarden reads secrets, such as
+    /// `TREEWARDEN_TOKEN`, `PGPASSWORD` and `AWS_SECRET_ACCESS_KEY`. The command can set them.
+    ///
     /// The process starts with no signal blocked, and with `SIGTERM` and `SIGCHLD` not ignored,
     /// however this process was started.
     pub fn new(factory: impl FnMut() -> Command + Send + 'static) -> Self {

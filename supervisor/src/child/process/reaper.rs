@@ -50,6 +50,7 @@ impl Reaper {
             return;
         }
         let started = Command::new("/bin/sh")
+            .env_clear()
             .args(["-c", SCRIPT, "treewarden-reaper"])
             .stdin(Stdio::piped())
             .stdout(Stdio::null())

@@ -12,6 +12,7 @@ use tokio::process::{Child, Command};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use treewarden_base::drivers::MissingDriver;
+use treewarden_base::secret;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ExitReason, Panic};
 
@@ -96,6 +97,7 @@ fn spawn(mut command: Command, begin: &Begin) -> std::io::Result<Child> {
     if chooses_input(&command) == Some(false) {
         command.stdin(Stdio::null());
     }
+    secret::withhold(command.as_std_mut());
     command
         .stdout(stdio())
         .stderr(stdio())
