@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use treewarden_base::secret;
 #[cfg(feature = "cluster")]
 use treewarden_cluster::NodeConfig;
 use treewarden_persistence::backup::service::{Archive, BackupConfig};
@@ -230,14 +231,25 @@ impl AppConfig {
         variables: impl IntoIterator<Item = (impl Into<OsString>, impl Into<OsString>)>,
     ) -> Result<Self, AppError> {
         let variables = variables.into_iter();
-        let variables: Vec<(OsString, OsString)> = variables
+        let mut variables: Vec<(OsString, OsString)> = variables
             .map(|(name, value)| (name.into(), value.into()))
             .collect();
+
+        // The database's URL can be in a file, and is then treated as if it were in its variable.
+        let url_variable = format!("{PREFIX}__DATABASE_URL");
+        let url = secret::read(&url_variable, |name| {
+            let taken = variables.extract_if(.., |(other, _)| other == name);
+            taken.last().map(|(_, value)| value)
+        });
+        if let Some(url) = url.map_err(AppError::Invalid)? {
+            variables.push((url_variable.into(), url.into()));
+        }
         let value_of = |name: &str| variables.iter().find(|(other, _)| other == name);
 
         // A variable with one underscore after the prefix is probably a mistyped setting. Ignoring
         // it could start the app without its data or its backups.
-        for setting in Settings::variable_names() {
+        let settings = Settings::variable_names().into_iter();
+        for setting in settings.chain(["DATABASE_URL_FILE".into()]) {
             let wrong = format!("{PREFIX}_{setting}");
             let right = format!("{PREFIX}__{setting}");
             if value_of(&wrong).is_some() && value_of(&right).is_none() {

@@ -230,3 +230,24 @@ async fn secret_appears_in_no_log_or_error_even_in_the_wrong_variable() {
     assert!(shown.contains("TREEWARDEN__SECRET"));
     assert!(!shown.contains(&OLD[..20]), "{shown}");
 }
+
+#[tokio::test]
+async fn secret_in_a_file_works_like_the_same_one_in_a_variable() {
+    let directory = treewarden_test_support::temp_dir();
+    let file = directory.path().join("secret");
+    std::fs::write(&file, format!("{OLD}\n")).unwrap();
+    let first = start(OLD, None).await;
+
+    let seed = first.local_addr().to_string();
+    let in_file = ("TREEWARDEN__CLUSTER_SECRET_FILE", file.to_str().unwrap());
+    let config = config(&[in_file, (SEEDS, &seed), (LISTEN, "127.0.0.1:0")]).await;
+    let second = Node::start(&System::new("game"), config.unwrap())
+        .await
+        .unwrap();
+    until("they know each other", || {
+        !second.agent().members().is_empty()
+    })
+    .await;
+
+    assert!(error(&[in_file, (SECRET, NEW)]).await.contains("unset one"));
+}

@@ -46,8 +46,8 @@ pub enum DevError {
     DatabaseInFile(PathBuf),
     /// A variable that the nodes would inherit names a database.
     #[error(
-        "TREEWARDEN__DATABASE_URL is set, so this shell may have the settings of a deployment; \
-         unset them, or pass that URL as --database-url"
+        "TREEWARDEN__DATABASE_URL is set, or its file is, so this shell may have the settings of a \
+         deployment; unset them, or pass that URL as --database-url"
     )]
     DatabaseInShell,
     /// All nodes have exited although the user has not stopped them.

@@ -18,6 +18,9 @@ pub(crate) fn check(url: Option<&OsStr>) -> Result<(), DevError> {
     {
         return Err(DevError::DatabaseInFile(file.into()));
     }
+    if var_os("TREEWARDEN__DATABASE_URL_FILE").is_some_and(|file| !file.is_empty()) {
+        return Err(DevError::DatabaseInShell);
+    }
     match var_os("TREEWARDEN__DATABASE_URL") {
         Some(inherited) if Some(&*inherited) != url => Err(DevError::DatabaseInShell),
         _ => Ok(()),

@@ -100,7 +100,7 @@ impl Settings {
 
     fn headers(&self, signal: Signal) -> Result<HeaderMap, String> {
         let mut headers = HeaderMap::new();
-        if let Some((name, list)) = setting(signal, "HEADERS") {
+        if let Some((name, list)) = secret_setting(signal, "HEADERS")? {
             let pairs = pairs(&list).ok_or_else(|| format!("{name} {NOT_PAIRS}"))?;
             headers = header_map(&pairs, &name)?;
         }
@@ -144,16 +144,31 @@ fn variable(name: &str) -> Option<String> {
     Some(trimmed(&value.to_string_lossy()).to_owned()).filter(|value| !value.is_empty())
 }
 
-/// Returns the name and value of the variable for this signal, or else of the general one.
-fn setting(signal: Signal, setting: &str) -> Option<(String, String)> {
+/// Returns the names of the variable for this signal, and of the general one.
+fn variable_names(signal: Signal, setting: &str) -> [String; 2] {
     let signal = match signal {
         Signal::Traces => "TRACES_",
         Signal::Metrics => "METRICS_",
     };
-    [signal, ""].into_iter().find_map(|signal| {
-        let name = format!("OTEL_EXPORTER_OTLP_{signal}{setting}");
-        variable(&name).map(|value| (name, value))
-    })
+    [signal, ""].map(|signal| format!("OTEL_EXPORTER_OTLP_{signal}{setting}"))
+}
+
+/// Like [`setting`], for a secret that can also be in a file.
+fn secret_setting(signal: Signal, setting: &str) -> Result<Option<(String, String)>, String> {
+    for name in variable_names(signal, setting) {
+        let value = treewarden_base::secret::read(&name, |name| variable(name).map(Into::into))?;
+        if let Some(value) = value {
+            return Ok(Some((name, value)));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the name and value of the variable for this signal, or else of the general one.
+fn setting(signal: Signal, setting: &str) -> Option<(String, String)> {
+    variable_names(signal, setting)
+        .into_iter()
+        .find_map(|name| variable(&name).map(|value| (name, value)))
 }
 
 fn pairs(list: &str) -> Option<Vec<(String, String)>> {

@@ -28,6 +28,45 @@ fn run_with(argument: &str, variables: &[(&str, &str)], node_file: &str) -> (Opt
 }
 
 #[test]
+fn each_secret_can_be_in_a_file() {
+    let secrets = temp_dir();
+    let files = [
+        (
+            "TREEWARDEN__DATABASE_URL_FILE",
+            "postgres://app@127.0.0.1:1/shop",
+        ),
+        ("PGPASSWORD_FILE", "hunter2"),
+        ("TREEWARDEN_TOKEN_FILE", "hunter2-hunter2-hunter2"),
+        ("AWS_ACCESS_KEY_ID_FILE", "hunter2"),
+        ("AWS_SECRET_ACCESS_KEY_FILE", "hunter2"),
+    ];
+    let paths = files.map(|(name, secret)| {
+        let path = secrets.path().join(name);
+        fs::write(&path, format!("{secret}\n")).unwrap();
+        (name, path.display().to_string())
+    });
+    let mut variables = vec![("TREEWARDEN__BACKUP_DIR", "s3://backups/shop")];
+    variables.extend(paths.iter().map(|(name, path)| (*name, path.as_str())));
+
+    let (code, text) = check(&variables, "");
+    assert!(
+        code == Some(0) && text.contains("127.0.0.1:1/shop"),
+        "{text}"
+    );
+
+    // A secret in the variable for its file is an error that does not repeat it.
+    for index in 1..variables.len() {
+        let mut variables = variables.clone();
+        variables[index].1 = "hunter2";
+        let (code, text) = check(&variables, "");
+        assert!(
+            code == Some(2) && text.contains(variables[index].0),
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn effective_settings_are_printed_without_secrets() {
     let variables = [
         ("TREEWARDEN__ENTITY_MEMORY_MIB", "1.5GiB"),

@@ -93,8 +93,9 @@ impl NodeConfig {
     /// | Variable | The configuration is |
     /// |---|---|
     /// | `TREEWARDEN__CLUSTER_SECRET` | derived from this secret and the variables below |
+    /// | `TREEWARDEN__CLUSTER_SECRET_FILE` | the same, with the secret in this file |
     /// | `TREEWARDEN__NODE_FILE` | the [file](Self::from_file) at this path, which `treewarden dev` writes |
-    /// | `NODE_CONFIG`, without the other two | the [text](Self::from_toml) of such a file |
+    /// | `NODE_CONFIG`, without the others | the [text](Self::from_toml) of such a file |
     /// | none | that of a cluster of one, with a free loopback port and a random key |
     ///
     /// With a secret, the node belongs to `cluster`, and all nodes can have the same variables:
@@ -161,7 +162,7 @@ impl NodeConfig {
 
 /// Reads the configuration from the source that the variables select.
 async fn from_source(cluster: &str, variables: &mut Variables) -> Result<NodeConfig, Failure> {
-    match (variables.take(NODE_FILE), variables.text(SECRET)?) {
+    match (variables.take(NODE_FILE), variables.secret(SECRET)?) {
         (Some(_), Some(_)) => Err(Failure::permanent(format!(
             "both {NODE_FILE} and {SECRET} are set; unset one of them"
         ))),

@@ -5,7 +5,7 @@ use std::{
     ffi::{OsStr, OsString},
 };
 
-use treewarden_base::{config::no_such, text};
+use treewarden_base::{config::no_such, secret, text};
 use treewarden_runtime::Failure;
 
 const PREFIX: &str = "TREEWARDEN__";
@@ -19,9 +19,10 @@ pub(super) const NAME: &str = "TREEWARDEN__NODE_NAME";
 pub(super) const LISTEN: &str = "TREEWARDEN__CLUSTER_LISTEN";
 pub(super) const ADVERTISE: &str = "TREEWARDEN__CLUSTER_ADVERTISE";
 
-const ALL: [&str; 7] = [
+const ALL: [&str; 8] = [
     NODE_FILE,
     SECRET,
+    "TREEWARDEN__CLUSTER_SECRET_FILE",
     SEEDS,
     MEMBERS_MIN,
     NAME,
@@ -63,6 +64,12 @@ impl Variables {
             Some(value) => Ok(Some(text::trim(value).to_owned())),
             None => Err(Failure::permanent(format!("{name} is not valid UTF-8"))),
         }
+    }
+
+    /// Like [`text`](Self::text), for a secret that can also be in a file.
+    pub(super) fn secret(&mut self, name: &str) -> Result<Option<String>, Failure> {
+        let secret = secret::read(name, |name| self.take(name)).map_err(Failure::permanent)?;
+        Ok(secret.map(|secret| text::trim(&secret).to_owned()))
     }
 
     /// Names each remaining variable that has the prefix in any case, or is a known one with a single

@@ -40,6 +40,19 @@ impl Settings {
     pub(super) fn read(
         variables: impl IntoIterator<Item = (OsString, OsString)>,
     ) -> Result<Self, String> {
+        let mut variables: Vec<_> = variables.into_iter().collect();
+        for name in [
+            "AWS_ACCESS_KEY_ID",
+            "AWS_SECRET_ACCESS_KEY",
+            "AWS_SESSION_TOKEN",
+        ] {
+            let secret = treewarden_base::secret::read(name, |name| {
+                let taken = variables.extract_if(.., |(other, _)| other == name);
+                taken.last().map(|(_, value)| value)
+            })?;
+            variables.extend(secret.map(|secret| (name.into(), secret.into())));
+        }
+
         let mut read = Vec::new();
         for (name, value) in variables {
             let name = name.to_string_lossy().into_owned();
