@@ -226,13 +226,13 @@ pub(super) fn actions(admin: &Arc<Admin>) -> [Action; 3] {
 async fn pause(admin: Arc<Admin>, input: String) -> Result<String, Failure> {
     let deliveries = admin.deliveries(&input).await?;
     admin.pause(&deliveries).await?;
-    Ok(format!("paused: {deliveries}"))
+    Ok(format!("paused: {}", escaped(&deliveries.0)))
 }
 
 async fn resume(admin: Arc<Admin>, input: String) -> Result<String, Failure> {
     let deliveries = admin.deliveries(&input).await?;
     if admin.resume(&deliveries).await? {
-        Ok(format!("resumed: {deliveries}"))
+        Ok(format!("resumed: {}", escaped(&deliveries.0)))
     } else {
         Err(Failure::msg(format!(
             "failed to resume {input:?}: it has no pause; enter a line from the action list"

@@ -90,7 +90,7 @@ pub fn entity_actions<O: Operations>(admin: &Weak<O>, kind: &str) -> [Action; 5]
         list("keys", Page::into_text)
             .optional_input("nothing, or the last key of the previous page"),
         show("events", Page::into_text).input("its key", ""),
-        erase.input("its key", "").destructive(),
+        erase.input("its key, without quotes", "").destructive(),
         list("keys.json", Page::into_json).for_programs(),
         show("events.json", Page::into_json).for_programs(),
     ]
@@ -132,11 +132,26 @@ async fn keys<O: Operations>(admin: Arc<O>, kind: String, value: String) -> Resu
     let after = after.map(|value| serde_json::from_str::<String>(&value).unwrap_or(value));
     let page = admin.keys(kind, after, PAGE_MAX).await?;
     let keys = page.keys.into_iter();
-    let lines = keys.map(|key| Value::from(key).to_string());
+    let lines = keys.map(|key| visible_json(&key));
     Ok(Page {
         lines: lines.collect(),
         next: page.next.map(Value::from),
     })
+}
+
+/// Returns a key as a JSON string, with escapes for the characters that would make it look like
+/// another key.
+fn visible_json(key: &str) -> String {
+    let mut visible = String::new();
+    for c in Value::from(key).to_string().chars() {
+        if treewarden_base::escape::is_visible(c) {
+            visible.push(c);
+        } else {
+            let units = c.encode_utf16(&mut [0; 2]).to_vec();
+            visible.extend(units.iter().map(|unit| format!("\\u{unit:04x}")));
+        }
+    }
+    visible
 }
 
 /// The value is a key, or the JSON array of a key and a sequence number.
