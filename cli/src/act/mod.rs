@@ -195,7 +195,7 @@ fn offered_at(addr: &str, path: &str) -> Result<Vec<Value>, ActError> {
 fn list(act: &Act, offered: &[Value]) -> String {
     if offered.is_empty() {
         return format!(
-            "There are no actions for {:?}. It may have stopped; find its path with `treewarden top --search`.\n",
+            "There are no actions for {:?}. It may have stopped, or be the root of a tree; find its path with `treewarden top --search`.\n",
             act.path
         );
     }

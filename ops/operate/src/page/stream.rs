@@ -1,7 +1,8 @@
 //! Streams the changed sections to an open dashboard, until the browser disconnects.
 //!
 //! Events are polled every second. Metrics and the tree are read less often the longer that takes,
-//! so a dashboard uses less than 1% of a core, however many actors exist.
+//! so that a dashboard is cheap even with many actors. The metrics have a longest interval, because
+//! the verdict depends on them.
 
 use std::{
     convert::Infallible,
@@ -37,6 +38,8 @@ const VIEWERS_MAX: usize = 32;
 const TICK: Duration = Duration::from_secs(1);
 /// The minimum interval between readings.
 const FIGURES_EVERY: Duration = Duration::from_secs(1);
+/// The maximum interval between readings, which are slow on a busy machine.
+const FIGURES_AT_LEAST_EVERY: Duration = Duration::from_secs(3);
 /// The minimum interval between reads of the tree.
 const ROWS_EVERY: Duration = Duration::from_secs(2);
 /// The maximum interval between verdicts.
@@ -171,7 +174,8 @@ impl Viewer {
             return;
         }
         let reading = self.operate.reading().await;
-        self.figures_due = Instant::now() + json::pause(reading.took, 250, FIGURES_EVERY);
+        let pause = json::pause(reading.took, 250, FIGURES_EVERY);
+        self.figures_due = Instant::now() + pause.min(FIGURES_AT_LEAST_EVERY);
         let point = Point::of(&reading);
         let before = self.reading.as_deref().map(Point::of);
         // The dashboard advances the time axis without an update.

@@ -145,10 +145,7 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
             "Do not stop another node until this clears. If it lasts, read this node's log.",
         )
     } else {
-        (
-            "is degraded",
-            "The node is still ready. If this lasts, read its log.",
-        )
+        ("is degraded", "If this lasts, read this node's log.")
     };
     let findings = ready.why.iter().filter_map(|why| {
         let problem = why.problem.as_ref();
@@ -159,7 +156,7 @@ fn health_problems(ready: &HealthReport, blocking: bool, now: SystemTime) -> Vec
         let action = problem.action.as_ref();
         finding.command = action.and_then(|(path, verb)| command(path, verb));
         if !blocking && finding.error.is_some() {
-            finding.remedy = "The node is still ready. The error has the cause.";
+            finding.remedy = "Remove the cause that the error names.";
         }
         finding.since = why.since.and_then(|since| now.checked_sub(since));
         Some(finding)

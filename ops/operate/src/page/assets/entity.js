@@ -37,7 +37,9 @@ function openEntity() {
     scrollTo(0, 0);
     focusOn($("#entity h2"), { preventScroll: true });
   } else if (wasOpen) {
-    entityOpener.focus();
+    // A page that was opened at an entity has no element to return to.
+    if (entityOpener === document.body || !entityOpener.isConnected) focusOn($("#verdict"));
+    else entityOpener.focus();
   }
   loadEntity();
 }
@@ -182,11 +184,14 @@ function callForm({ type, key, commands }) {
 function entitySummary(report) {
   const { problems, gaps, stored } = report;
   const isEmpty = stored && !stored.state && !stored.events.length;
+  const outside = verdict?.findings[0];
   const [kind, title] = problems.length ? ["bad", "▲ Needs attention"] : gaps.length ? ["bad", "▲ Partly unknown"]
-    : isEmpty ? [null, "No state or event is stored under this key"] : ["good", "✓ No problem found"];
+    : isEmpty ? [null, "No state or event is stored under this key"]
+    : outside ? ["bad", "▲ No problem found in this entity, but the service is not well"] : ["good", "✓ No problem found"];
   return make("section", { id: "entity-summary", class: kind, role: "status" }, make("h2", {}, title),
     make("p", {}, [`Owned by ${report.owner}`, `range ${report.range}`, report.activity].filter(Boolean).join(" · ")),
-    make("ul", {}, ...problems.map((it) => item([it.text], it.actions)), ...gaps.map((gap) => item([make("b", {}, "Incomplete: "), gap]))));
+    make("ul", {}, ...problems.map((it) => item([it.text], it.actions)), ...gaps.map((gap) => item([make("b", {}, "Incomplete: "), gap]))),
+    outside && make("p", {}, make("a", { href: "#" }, "The service's first problem"), `: ${outside.path} ${outside.what}`));
 }
 
 /** Shows the latest report, if there is one. `error` says why it could not be refreshed. */

@@ -39,7 +39,8 @@ function treeRow(row) {
   const isGroup = row.kind.startsWith("supervisor") || row.kind === "component";
   const name = place.search ? row.path : row.path.slice(place.below.replace(/\/$/, "").length + 1);
   const link = make("a", { href: linkTo(isGroup ? { below: row.path } : { search: row.path }) }, name);
-  const note = isGroup ? `${count(row.below)} below` : row.kind === "actor" ? "" : row.kind;
+  // A search does not count the children of what it finds.
+  const note = isGroup && !place.search ? `${count(row.below)} below` : row.kind === "actor" ? "" : row.kind;
 
   const isUp = row.state === "running" || row.state === "alive";
   const isWell = isUp && !row.waiting;
@@ -259,7 +260,7 @@ function go() {
 /** Shows the target of an anchor. The address stays, because it holds the position in the tree. */
 function followAnchor(event) {
   const anchor = event.target.closest('a[href^="#"]')?.hash.slice(1);
-  const target = anchor && document.getElementById(anchor);
+  const target = anchor ? document.getElementById(anchor) : null;
   if (!target?.checkVisibility()) return;
   event.preventDefault();
   focusOn(target);
