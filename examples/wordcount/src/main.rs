@@ -34,6 +34,7 @@ async fn main() -> ExitCode {
         [flag, name, seed] if flag == "--worker" => worker::run(name, seed).await,
         [flag] if flag == "--help" => writeln!(io::stdout(), "{USAGE}").map_err(Failure::from),
         [flag, paths @ ..] if flag == "--kill" => drive(paths, true).await,
+        [flag, paths @ ..] if flag == "--" => drive(paths, false).await,
         paths => drive(paths, false).await,
     };
     if let Err(error) = result {
