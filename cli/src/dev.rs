@@ -61,5 +61,12 @@ pub(crate) fn execute(args: &Args) -> Result<(), DevError> {
         .input(args.input)
         .dir(&args.dir)
         .port(args.port)
+        .dashboard_link(dashboard_link)
         .run()
+}
+
+/// Returns the link that signs a browser in, unless the output may be stored as a log.
+fn dashboard_link(port: u16) -> Option<String> {
+    let is_terminal = std::io::IsTerminal::is_terminal(&std::io::stdout());
+    is_terminal.then(|| treewarden_operate::api_client::link(&port.to_string()).ok())?
 }

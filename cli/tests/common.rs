@@ -7,7 +7,12 @@ use treewarden_test_support::TempDir;
 /// Returns the command, without the variables that would change its behavior.
 pub(crate) fn command() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_treewarden"));
-    for variable in ["TREEWARDEN_CA", "TREEWARDEN_JOIN", "TREEWARDEN_TOKEN"] {
+    for variable in [
+        "TREEWARDEN_CA",
+        "TREEWARDEN_JOIN",
+        "TREEWARDEN_TOKEN",
+        "TREEWARDEN_TOKEN_FILE",
+    ] {
         command.env_remove(variable);
     }
     command

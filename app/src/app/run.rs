@@ -26,8 +26,8 @@ impl App {
     ///
     /// It reads the [configuration](AppConfig::from_env), installs JSON logging unless a subscriber
     /// is already set, and opens the app. `build` adds the entity types and returns the HTTP routes.
-    /// It then serves the routes, metrics, probes and the dashboard. If `TREEWARDEN_TOKEN` is set,
-    /// the dashboard requires that token. The soft limit on file descriptors is raised to the hard one.
+    /// It then serves the routes, metrics, probes and the dashboard. The dashboard needs a
+    /// [token](Listen::token). The soft limit on file descriptors is raised to the hard one.
     ///
     /// With the argument `--check-config`, it only [checks and prints](AppConfig::show) the
     /// settings. `--help` and `--version` print and exit, and a misspelling of the three is an error.
@@ -99,7 +99,7 @@ impl App {
         });
         let tree = Supervisor::one_for_one("service")
             .intensity(10, Duration::from_secs(10))
-            .child(treewarden_operate::child(listen(&settings)))
+            .child(treewarden_operate::child(settings.operate))
             .child(self.child())
             .child(http);
         match &read {
@@ -182,8 +182,8 @@ fn handle_arguments(name: &str) -> Result<Mode, Failure> {
 fn check_config(name: &str) -> Result<(), Failure> {
     let config = AppConfig::from_env(name).map_err(Failure::permanent)?;
     let text = config.show().map_err(Failure::permanent)?;
-    let checked = listen(&config.settings).check();
-    checked.map_err(|error| Failure::permanent(format!("TREEWARDEN_TOKEN is invalid: {error}")))?;
+    let checked = Listen::from(config.settings.operate).check();
+    checked.map_err(Failure::permanent)?;
     check_ports(&config.settings)?;
     Ok(io::stdout().write_all(text.as_bytes())?)
 }
@@ -209,14 +209,6 @@ fn check_ports(settings: &Settings) -> Result<(), Failure> {
         )));
     }
     Ok(())
-}
-
-fn listen(settings: &Settings) -> Listen {
-    let listen = Listen::from(settings.operate);
-    match env::var_os("TREEWARDEN_TOKEN") {
-        Some(token) => listen.token(token.to_string_lossy()).require_token(),
-        None => listen,
-    }
 }
 
 pub(super) fn notice(settings: &Settings) -> Duration {

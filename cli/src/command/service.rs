@@ -1,9 +1,9 @@
-//! The commands that talk to a running service: `top`, `act`, `audit`, `entities` and `entity`.
+//! The commands that talk to a running service: `dashboard`, `top`, `act`, `audit`, `entities` and `entity`.
 
-use std::{io, path::PathBuf};
+use std::{io, path::PathBuf, time::Duration};
 
 use clap::Args;
-use treewarden_operate::api_client::{ADDR, Address, AddressError};
+use treewarden_operate::api_client::{self, ADDR, Address, AddressError};
 
 use super::{FAILED, Failure, print};
 use crate::{act, audit, entities, entity, top};
@@ -12,8 +12,12 @@ pub(crate) const ADDRESS_HELP: &str = "\
 ADDR is the address of a dashboard, as HOST:PORT or as an http:// or https:// URL.
 
 Environment:
-  TREEWARDEN_TOKEN  The service's token, sent to https:// and loopback addresses
-  TREEWARDEN_CA     A PEM file with the CAs to trust instead of the system's";
+  TREEWARDEN_TOKEN       The service's token, sent to https:// and loopback addresses
+                         [default: the one that a service of this user has generated]
+  TREEWARDEN_TOKEN_FILE  A file with that token
+  TREEWARDEN_CA          A PEM file with the CAs to trust instead of the system's";
+
+const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Validates an address, and keeps it as it was written for use in the output.
 pub(crate) fn address(text: &str) -> Result<String, AddressError> {
@@ -45,6 +49,34 @@ impl Nodes {
         } else {
             all
         }
+    }
+}
+
+/// Print a link that signs a browser in to a dashboard
+///
+/// The link contains the dashboard's token, so treat it like a password.
+#[derive(Args)]
+#[command(verbatim_doc_comment, after_help = ADDRESS_HELP)]
+pub(crate) struct Dashboard {
+    #[command(flatten)]
+    node: OneNode,
+}
+
+impl Dashboard {
+    pub(super) fn run(self) -> Result<(), Failure> {
+        let addr = &self.node.at;
+        let failure =
+            |cause: String| Failure::new(FAILED, format!("failed to sign in at {addr}: {cause}"));
+
+        // A link that does not work would only lead to the form for the token.
+        let response = api_client::request(addr, "/api/actions", None, SIGN_IN_TIMEOUT);
+        let response = response.map_err(|error| failure(error.to_string()))?;
+        if !response.status.is_success() {
+            return Err(failure(response.describe()));
+        }
+
+        let link = api_client::link(addr).map_err(|error| failure(error.to_string()))?;
+        print(format!("{link}\n"))
     }
 }
 

@@ -95,6 +95,7 @@ spec:
             # With IPv6 or both families, write [::] instead of 0.0.0.0 in the next two addresses.
             - {name: TREEWARDEN__LISTEN, value: "0.0.0.0:8080"}
             # The dashboard is reachable with `kubectl port-forward deployment/__dnsname__ 9465`.
+            # `kubectl exec deployment/__dnsname__ -- cat /dev/shm/treewarden-65532/9465.token` prints its token.
             - {name: TREEWARDEN__OPERATE, value: "0.0.0.0:9464"}
           # The other two probes wait for this one.
           startupProbe:

@@ -80,6 +80,7 @@ spec:
             - {name: TREEWARDEN__CLUSTER_LISTEN, value: "0.0.0.0:7946"}
             - {name: TREEWARDEN__LISTEN, value: "0.0.0.0:8080"}
             # The dashboard is reachable with `kubectl port-forward deployment/__dnsname__ 9465`.
+            # `kubectl exec deployment/__dnsname__ -- cat /dev/shm/treewarden-65532/9465.token` prints its token.
             - {name: TREEWARDEN__OPERATE, value: "0.0.0.0:9464"}
           # The other two probes wait for this one.
           startupProbe:

@@ -133,6 +133,7 @@ spec:
             - {name: TREEWARDEN__DATA_DIR, value: /var/lib/__dnsname__}
             - {name: TREEWARDEN__LISTEN, value: "0.0.0.0:8080"}
             # The dashboard is reachable with `kubectl port-forward __dnsname__-0 9465`.
+            # `kubectl exec __dnsname__-0 -- cat /dev/shm/treewarden-65532/9465.token` prints its token.
             - {name: TREEWARDEN__OPERATE, value: "0.0.0.0:9464"}
           # The other two probes wait for this one, for at most ten minutes: a node replays its
           # logs when it starts. It does not depend on other pods.

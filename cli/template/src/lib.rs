@@ -10,12 +10,12 @@
 pub mod http;
 pub mod stock;
 
-use std::{env, net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use treewarden::{
     config::{self, Config},
-    operate::{self, Listen, Operate},
+    operate::{self, Operate},
     prelude::*,
 };
 
@@ -56,14 +56,9 @@ impl Default for Settings {
 pub fn tree(config: &Config<Settings>, system: &System) -> Supervisor {
     let edge = Operate::attach(system).edge(NAME).notice(config.notice);
     let server = edge.using("stock");
-    let mut operate = Listen::from(config.operate);
-    // The token is not a setting, because `--show` prints those. The CLI reads the same variable.
-    if let Some(token) = env::var_os("TREEWARDEN_TOKEN") {
-        operate = operate.token(token.to_string_lossy()).require_token();
-    }
     Supervisor::one_for_one(NAME)
         .intensity(10, Duration::from_secs(10))
-        .child(operate::child(operate))
+        .child(operate::child(config.operate))
         .child(stock::child())
         .child(server.child("http", config.listen, async |_, stock| {
             Ok(http::routes(stock))

@@ -66,7 +66,9 @@ pub(crate) async fn run(cluster: &LocalCluster) -> Result<(), DevError> {
                 }
                 Command::Print(text) => writeln!(out, "dev | {text}")?,
                 Command::Log(node, line) => writeln!(out, "n{node}  | {}", log::format(&line))?,
-                Command::ShowNodes(states) => writeln!(out, "{}", layout.describe(&states))?,
+                Command::ShowNodes(states) => {
+                    writeln!(out, "{}", layout.describe(&states, cluster.dashboard_link))?;
+                }
                 Command::Exit { is_failure: false } => return Ok(()),
                 Command::Exit { is_failure: true } => return Err(DevError::AllExited),
             }

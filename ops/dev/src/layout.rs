@@ -192,13 +192,13 @@ impl Layout {
     }
 
     /// Returns a table of the nodes with their addresses.
-    pub(crate) fn describe(&self, states: &[State]) -> String {
+    pub(crate) fn describe(&self, states: &[State], link: fn(u16) -> Option<String>) -> String {
         // Only a node without an app creates its ready file, and it has no dashboard.
         let has_ready_file = (1..=self.nodes.len()).any(|node| self.ready_file(node).exists());
         if self.storage == Storage::None || has_ready_file {
             self.describe_plain_nodes(states)
         } else {
-            self.describe_app(states)
+            self.describe_app(states, link)
         }
     }
 
@@ -214,7 +214,7 @@ impl Layout {
         rows.join("\n")
     }
 
-    fn describe_app(&self, states: &[State]) -> String {
+    fn describe_app(&self, states: &[State], link: fn(u16) -> Option<String>) -> String {
         let mut table = format!(
             "dev | {:<5}{:<10}{:<25}dashboard",
             "node", "state", "service"
@@ -224,7 +224,7 @@ impl Layout {
             let service = format!("http://127.0.0.1:{}", ports.http);
             let node = number + 1;
             let page = ports.operate + 1;
-            let dashboard = format!("http://127.0.0.1:{page}/");
+            let dashboard = link(page).unwrap_or_else(|| format!("http://127.0.0.1:{page}/"));
             write!(
                 table,
                 "\ndev | n{node:<4}{state:<10}{service:<25}{dashboard}"

@@ -42,6 +42,7 @@ pub struct LocalCluster {
     has_input: bool,
     dir: PathBuf,
     port: u16,
+    dashboard_link: fn(u16) -> Option<String>,
 }
 
 /// The place where the nodes of a [`LocalCluster`] keep their durable state.
@@ -66,7 +67,15 @@ impl LocalCluster {
             has_input: false,
             dir: ".treewarden/dev".into(),
             port: 8080,
+            dashboard_link: |_| None,
         }
+    }
+
+    /// Sets the function that returns the link, with a token, to the dashboard at a loopback port.
+    #[doc(hidden)]
+    pub fn dashboard_link(mut self, link: fn(u16) -> Option<String>) -> Self {
+        self.dashboard_link = link;
+        self
     }
 
     /// Adds arguments for the program.

@@ -138,6 +138,7 @@ spec:
             - {name: SHOP__LISTEN, value: "0.0.0.0:8080"}
             - {name: SHOP__PROBES, value: "0.0.0.0:9464"}
             # The dashboard is reachable with `kubectl port-forward shop-0 9465`.
+            # `kubectl exec shop-0 -- cat /dev/shm/treewarden-65532/9465.token` prints its token.
             - {name: SHOP__DASHBOARD, value: "127.0.0.1:9465"}
           # The other two probes wait for this one, for at most ten minutes: a node replays its
           # logs when it starts. It does not depend on other pods.

@@ -110,7 +110,9 @@ async fn main() -> Result<(), Failure> {
     // Measures an open dashboard on an idle system.
     let page = server.page_addr().expect("there is one");
     let mut stream = TcpStream::connect(page)?;
-    write!(stream, "GET /api/stream HTTP/1.1\r\nHost: {page}\r\n\r\n")?;
+    let token = treewarden_operate::token_file::read(page.port()).unwrap_or_default();
+    let head = format!("Host: {page}\r\nAuthorization: Bearer {token}");
+    write!(stream, "GET /api/stream HTTP/1.1\r\n{head}\r\n\r\n")?;
     stream.set_read_timeout(Some(Duration::from_millis(100)))?;
     let mut bytes = 0;
     let mut read = |time: Duration| {

@@ -24,7 +24,7 @@ pub mod dashboard {
     pub const KIND: &str = "dashboard";
     /// Text: the address that it listens on.
     pub const ADDRESS: &str = "address";
-    /// Flag: other machines can read it without a token.
+    /// Flag: other machines can reach it without TLS.
     pub const PUBLIC: &str = "public";
 }
 

@@ -69,6 +69,8 @@ mod rows;
 mod service;
 mod systemd;
 mod text;
+#[doc(hidden)]
+pub mod token_file;
 pub mod traces;
 mod verdict;
 

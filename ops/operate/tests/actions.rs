@@ -11,7 +11,7 @@ use treewarden_runtime::{Action, ActionOrder, System};
 use treewarden_supervisor::Tree;
 use treewarden_testkit::LogCapture;
 
-use crate::common::{Answer, Order, ask, get, serve, shop, tell, worker};
+use crate::common::{Answer, Order, ask, authorization, get, serve, shop, tell, worker};
 
 /// Posts an action, with the header lines in `head` in addition to the standard ones.
 async fn order(addr: SocketAddr, head: &str, order: &Value) -> Answer {
@@ -24,7 +24,10 @@ async fn order(addr: SocketAddr, head: &str, order: &Value) -> Answer {
 }
 
 fn own(addr: SocketAddr) -> String {
-    format!("Host: {addr}\r\nTreewarden-Action: 1\r\n")
+    format!(
+        "Host: {addr}\r\nTreewarden-Action: 1\r\n{}",
+        authorization(addr)
+    )
 }
 
 fn state_of(tree: &Tree, path: &str) -> String {
@@ -135,7 +138,7 @@ async fn cross_origin_action_is_rejected_and_logged() {
     let tree = shop(&system).await;
     let (_server, _, page) = serve(&operate);
     let stop = json!({ "path": "/app/mail", "verb": "stop", "by": "eve" });
-    let host = format!("Host: {page}\r\n");
+    let host = format!("Host: {page}\r\n{}", authorization(page));
     for (head, status) in [
         // The requests that a cross-origin form and a cross-origin script would send.
         (host.clone(), 403),
@@ -149,7 +152,7 @@ async fn cross_origin_action_is_rejected_and_logged() {
                 .to_owned(),
             421,
         ),
-        // A request through a proxy without authentication.
+        // A request through a proxy without TLS.
         (format!("{}X-Forwarded-For: 10.0.0.9\r\n", own(page)), 403),
     ] {
         let answer = order(page, &head, &stop).await;

@@ -55,7 +55,7 @@ async fn order(files: &Files, page: SocketAddr, head: &str) -> String {
     let body = json!({ "path": "/app/mail", "verb": "restart", "by": "eve" }).to_string();
     let length = body.len();
     let request = format!(
-        "POST /api/actions HTTP/1.1\r\nTreewarden-Action: 1\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n{head}\r\n{body}"
+        "POST /api/actions HTTP/1.1\r\nTreewarden-Action: 1\r\nAuthorization: Bearer {TOKEN}\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: {length}\r\n{head}\r\n{body}"
     );
     stream
         .write_all(request.as_bytes())

@@ -27,7 +27,7 @@ async fn browser_resizes_a_pool_after_one_confirmation() {
     let tree = app.start(&system).await.expect("it starts");
     let workers = pool.find::<Order>(&tree).expect("it is there").register();
     let (_server, _, page) = serve(&operate);
-    browser.open(&format!("http://{page}/#below=/app")).await;
+    crate::operate::open(&browser, page, "#below=/app").await;
     let click = async |selector: &str| {
         let script = format!(
             "const it = document.querySelector({selector:?}); it?.click(); return it != null"
@@ -96,7 +96,7 @@ async fn browser_shows_the_progress_and_the_result_of_a_long_action() {
     });
     system.actions().add(move || Some(vec![purge.clone()]));
     let (_server, _, page) = serve(&Operate::attach(&system));
-    browser.open(&format!("http://{page}/")).await;
+    crate::operate::open(&browser, page, "").await;
     confirm(&browser, "app/shop", "purge", "").await;
     browser.until_text("#actions", "purged 3 stores").await;
     finish.notify_one();

@@ -13,13 +13,27 @@ mod http2;
 mod page;
 mod pods;
 mod proxied_streams;
-mod rolling_restart;
+pub(crate) mod rolling_restart;
 mod scrape;
 mod server;
 mod service;
 #[path = "../../../ops/operate/tests/common/mod.rs"]
 mod shared;
 mod token;
+
+/// Opens a view of a dashboard, such as `#below=/app`, with the token that it has generated.
+pub(crate) async fn open(
+    browser: &treewarden_test_support::browser::Browser,
+    page: std::net::SocketAddr,
+    view: &str,
+) {
+    if let Some(token) = treewarden_operate::token_file::read(page.port()) {
+        // The tab keeps the token, and then loads the view as a new page.
+        browser.open(&format!("http://{page}/#token={token}")).await;
+        browser.open("about:blank").await;
+    }
+    browser.open(&format!("http://{page}/{view}")).await;
+}
 
 mod common {
     pub(super) use treewarden_test_node::config as node_config;

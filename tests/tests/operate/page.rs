@@ -22,7 +22,7 @@ async fn browser_shows_a_crash_with_its_text_escaped() {
     let operate = Operate::attach(&system);
     let tree = shop(&system).await;
     let (_server, _, page) = serve(&operate);
-    browser.open(&format!("http://{page}/")).await;
+    crate::operate::open(&browser, page, "").await;
     until_async("all is well", async || {
         browser.text("#verdict h2").await.contains("All well")
     })
@@ -62,7 +62,7 @@ async fn browser_layout_fits_a_phone_and_supports_the_keyboard() {
     browser
         .command("Emulation.setDeviceMetricsOverride", phone)
         .await;
-    browser.open(&format!("http://{page}/")).await;
+    crate::operate::open(&browser, page, "").await;
     until_async("the tree is there", async || {
         browser.text("#tree tbody").await.contains("app")
     })
@@ -103,7 +103,7 @@ async fn browser_shows_audit_findings_with_their_remedies() {
     let app = Supervisor::one_for_one("app").child(worker("mail"));
     let _tree = app.start(&system).await.expect("it starts");
     let (_server, _, page) = serve(&operate);
-    browser.open(&format!("http://{page}/")).await;
+    crate::operate::open(&browser, page, "").await;
     until_async("it is told", async || {
         browser.text("#audit summary").await == "1 audit finding"
     })
@@ -143,7 +143,7 @@ async fn dashboard_clears_when_a_killed_member_has_rejoined() {
     let b = b.await.unwrap().unwrap();
     until_async("all have joined", async || a.members().len() == 2).await;
     let (_server, _, page) = serve(&operate);
-    browser.open(&format!("http://{page}/")).await;
+    crate::operate::open(&browser, page, "").await;
     let shows = async |selector: &str, text: &str| {
         until_async(text, async || browser.text(selector).await.contains(text)).await;
     };

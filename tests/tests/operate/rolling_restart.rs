@@ -56,7 +56,7 @@ async fn a_node() {
 }
 
 /// A child process that is killed on drop.
-pub(super) struct Running(Child);
+pub(crate) struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
@@ -128,7 +128,7 @@ pub(super) fn start_haproxy(program: &Path, folder: &TempDir, config: &str) -> R
     Running(started.expect("it starts"))
 }
 
-pub(super) fn start_nginx(program: &Path, folder: &TempDir, config: &str) -> Running {
+pub(crate) fn start_nginx(program: &Path, folder: &TempDir, config: &str) -> Running {
     write(folder, "service.conf", config);
     let path = folder.path().display();
     let temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];

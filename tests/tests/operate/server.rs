@@ -38,8 +38,9 @@ async fn killed_operate_child_releases_its_ports_and_connections() {
     let tree = Supervisor::one_for_one("app").child(child);
     let tree = tree.start(&system).await.unwrap();
     let mut stream = TcpStream::connect(page).await.unwrap();
-    let request = b"GET /api/stream HTTP/1.1\r\nHost: localhost\r\n\r\n";
-    stream.write_all(request).await.unwrap();
+    let token = crate::operate::common::authorization(page);
+    let request = format!("GET /api/stream HTTP/1.1\r\nHost: localhost\r\n{token}\r\n");
+    stream.write_all(request.as_bytes()).await.unwrap();
     soon(stream.read_u8()).await.unwrap();
 
     kill(&system, "/app/operate").await;

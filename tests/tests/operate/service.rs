@@ -134,7 +134,7 @@ async fn views_without_data_are_hidden() {
     let operate = Operate::attach(&system);
     let _tree = shop(&system).await;
     let (_server, _, page) = serve(&operate);
-    browser.open(&format!("http://{page}/")).await;
+    crate::operate::open(&browser, page, "").await;
     browser.until_text("#tree tbody", "app").await;
     let visible =
         "return [...document.querySelectorAll('#entities, #work, #cluster, #backups, #internal')]
@@ -165,7 +165,7 @@ async fn dashboard_and_top_show_a_healthy_cluster_and_then_its_lost_node() {
         until_async("the cart has an item", added).await;
     };
     add(&cluster).await;
-    browser.open(&format!("http://{page}/")).await;
+    crate::operate::open(&browser, page, "").await;
 
     browser.until_text("#verdict", "All well").await;
     browser.until_text("#entities tbody", "<img src=x").await;

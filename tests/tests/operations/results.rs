@@ -29,7 +29,7 @@ async fn dashboard_waits_for_a_backup_and_a_format_upgrade() {
     let variables = vec![("TREEWARDEN__BACKUP_DIR", backups.display().to_string())];
     create_at_level_1("mailer", &dir.path().join("data"), &Vec::new()).await;
     let app = start(dir.path(), variables);
-    browser.open(&format!("http://{}/", app.dashboard)).await;
+    crate::operate::open(&browser, app.dashboard.parse().unwrap(), "").await;
     confirm(&browser, "formats/mailer", "upgrade", "").await;
     browser
         .until_text("#actions", "Done: the service has format level")

@@ -15,7 +15,7 @@ use std::{collections::HashMap, ffi::OsString, net::SocketAddr, sync::Arc, time:
 use treewarden::{
     cluster::Node,
     keyed::Keyed,
-    operate::{self, Listen, Operate},
+    operate::{self, Operate},
     prelude::*,
 };
 
@@ -38,8 +38,6 @@ pub struct Settings {
     pub operate: SocketAddr,
     /// The log level filter.
     pub log: String,
-    /// The token that protects the dashboard.
-    pub token: Option<String>,
 }
 
 impl Settings {
@@ -58,7 +56,6 @@ impl Settings {
             listen: address("TREEWARDEN__LISTEN", "127.0.0.1:8080")?,
             operate: address("TREEWARDEN__OPERATE", "127.0.0.1:9464")?,
             log: take("TREEWARDEN__LOG").unwrap_or_else(|| "info".to_owned()),
-            token: take("TREEWARDEN_TOKEN"),
         })
     }
 }
@@ -69,11 +66,6 @@ pub fn tree(settings: &Settings, node: &Arc<Node>) -> Supervisor {
     let rooms = Keyed::new("room", node, |_name| async { Ok(Room::default()) });
     let routes = http::routes(rooms.handle());
 
-    let mut operate = Listen::from(settings.operate);
-    if let Some(token) = &settings.token {
-        operate = operate.token(token.clone()).require_token();
-    }
-
     // No load balancer reaches a server on loopback.
     let is_local = settings.listen.ip().is_loopback();
     let edge = Operate::attach(node.system()).edge(NAME);
@@ -81,7 +73,7 @@ pub fn tree(settings: &Settings, node: &Arc<Node>) -> Supervisor {
 
     Supervisor::one_for_one(NAME)
         .intensity(10, Duration::from_secs(10))
-        .child(operate::child(operate))
+        .child(operate::child(settings.operate))
         .child(rooms.idle_timeout(ROOM_IDLE_MAX))
         .child(edge.child("http", settings.listen, move |_| {
             std::future::ready(Ok(routes.clone()))

@@ -33,7 +33,6 @@ impl Service {
             listen: ([127, 0, 0, 1], 0).into(),
             operate: ([127, 0, 0, 1], 0).into(),
             log: "info".into(),
-            token: None,
         };
         let tree = tree(&settings, &node).start(&system).await.unwrap();
         Self { node, tree }

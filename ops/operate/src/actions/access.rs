@@ -5,7 +5,9 @@
 //! - A website sends a request through the operator's browser. Actions need a custom header, which
 //!   browsers do not send across origins, and `Origin` must be the dashboard itself.
 //! - A website's name resolves to this machine (DNS rebinding). See `http::guard`.
-//! - A remote client reaches the port or a proxy. It needs TLS and the token.
+//! - A remote client reaches the port or a proxy. Its actions need TLS, which protects the token.
+//!
+//! `http::guard` has checked the token before, for reads too.
 
 use std::{fmt, sync::Arc};
 
@@ -17,7 +19,7 @@ pub(super) const HEADER: &str = "treewarden-action";
 /// The shortest token, in bytes.
 pub(crate) const TOKEN_MIN: usize = 16;
 
-/// The bearer token for remote clients.
+/// The bearer token that each request to the API needs.
 #[derive(Clone)]
 pub(crate) struct Token(Arc<str>);
 
@@ -62,10 +64,10 @@ type Who = dyn Fn(&HeaderMap) -> Option<String> + Send + Sync;
 /// The rule that decides which clients may run actions.
 #[derive(Clone)]
 pub(crate) enum Access {
-    /// Clients on loopback. With a token, also clients behind a local proxy.
-    Local(Option<Token>),
-    /// The port is reachable from the network over TLS, and clients need the token.
-    Remote(Token),
+    /// Clients on loopback, and those that reach a local proxy over TLS.
+    Local,
+    /// The port is reachable from the network over TLS.
+    Remote,
     /// The port is reachable from the network without TLS, so all actions are rejected.
     Open,
     /// The application that embeds the dashboard authenticates its users.
@@ -96,10 +98,10 @@ impl Access {
         match self {
             Self::ReadOnly => Err(forbidden("this dashboard is read-only")),
             Self::Open => Err(forbidden(
-                "actions from other machines need TLS and a token; set both, or keep the dashboard on loopback and reach it with ssh -L, \
+                "actions from other machines need TLS; set Listen::tls, or keep the dashboard on loopback and reach it with ssh -L, \
                  kubectl port-forward or a local TLS proxy",
             )),
-            Self::Remote(token) => check_bearer(head, token).map(|()| None),
+            Self::Remote => Ok(None),
             Self::Asked(who) => match who(head) {
                 Some(name) => Ok(Some(name)),
                 None => Err(Refused {
@@ -107,20 +109,10 @@ impl Access {
                     why: "the application does not allow this user to run actions",
                 }),
             },
-            Self::Local(_) if is_from_here(head) => Ok(None),
-            Self::Local(None) => Err(forbidden(
-                "actions through a proxy need a token; set one with Listen::token",
+            Self::Local if is_from_here(head) || has_reached_proxy_over_tls(head) => Ok(None),
+            Self::Local => Err(forbidden(
+                "actions through a proxy need TLS; the proxy must send `X-Forwarded-Proto: https`",
             )),
-            Self::Local(Some(token)) => check_token(head, token).map(|()| None),
-        }
-    }
-
-    /// Returns whether an action with these headers needs the token.
-    pub(super) fn wants_token(&self, head: &HeaderMap) -> bool {
-        match self {
-            Self::Remote(_) => true,
-            Self::Local(token) => token.is_some() && !is_from_here(head),
-            Self::Open | Self::Asked(_) | Self::ReadOnly => false,
         }
     }
 }
@@ -128,9 +120,8 @@ impl Access {
 impl fmt::Debug for Access {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Local(None) => "Local",
-            Self::Local(Some(_)) => "Local, or with a token",
-            Self::Remote(_) => "With a token",
+            Self::Local => "Local",
+            Self::Remote => "Remote",
             Self::Open => "Open",
             Self::Asked(_) => "Asked",
             Self::ReadOnly => "ReadOnly",
@@ -177,29 +168,12 @@ fn is_from_here(head: &HeaderMap) -> bool {
     is_local && !proxy.iter().any(|name| head.contains_key(*name))
 }
 
-fn check_token(head: &HeaderMap, token: &Token) -> Result<(), Refused> {
+fn has_reached_proxy_over_tls(head: &HeaderMap) -> bool {
     let forwarded = text(head, "forwarded").unwrap_or("").to_ascii_lowercase();
-    let is_tls = text(head, "x-forwarded-proto") == Some("https")
+    text(head, "x-forwarded-proto") == Some("https")
         || forwarded
             .split([';', ','])
-            .any(|part| matches!(part.trim(), "proto=https" | "proto=\"https\""));
-    if !is_tls {
-        return Err(forbidden(
-            "actions through a proxy need TLS; the proxy must send `X-Forwarded-Proto: https`",
-        ));
-    }
-    check_bearer(head, token)
-}
-
-fn check_bearer(head: &HeaderMap, token: &Token) -> Result<(), Refused> {
-    if token.authorizes(head) {
-        Ok(())
-    } else {
-        Err(Refused {
-            status: StatusCode::UNAUTHORIZED,
-            why: "the token is missing or wrong",
-        })
-    }
+            .any(|part| matches!(part.trim(), "proto=https" | "proto=\"https\""))
 }
 
 #[cfg(test)]
@@ -238,13 +212,9 @@ mod tests {
         head
     }
 
-    fn local(token: Option<&str>) -> Access {
-        Access::Local(token.map(Token::new))
-    }
-
     #[test]
     fn cross_origin_requests_cannot_run_actions() {
-        let access = local(None);
+        let access = Access::Local;
         assert_eq!(access.check(&head(&OWN)), Ok(None));
         assert_eq!(
             access.check(&with(&OWN, ("origin", "http://localhost:9465"))),
@@ -264,46 +234,29 @@ mod tests {
     }
 
     #[test]
-    fn proxied_actions_need_tls_and_the_token() {
-        let status = |access: Access, head: HeaderMap| match access.check(&head) {
-            Ok(_) => StatusCode::OK,
-            Err(refused) => refused.status,
-        };
-        let token = || local(Some("0123456789abcdef"));
-        let good = ("authorization", "Bearer 0123456789abcdef");
-        assert_eq!(status(token(), with(&PROXY, good)), StatusCode::OK);
-        assert_eq!(
-            status(local(None), with(&PROXY, good)),
-            StatusCode::FORBIDDEN
-        );
-        assert_eq!(status(token(), head(&PROXY)), StatusCode::UNAUTHORIZED);
+    fn proxied_actions_need_tls() {
+        assert_eq!(Access::Local.check(&head(&PROXY)), Ok(None));
+        let unencrypted = with(&PROXY, ("x-forwarded-proto", "http"));
+        assert!(Access::Local.check(&unencrypted).is_err());
+
+        // A proxy can keep the loopback host name.
+        let disguised = with(&OWN, ("x-forwarded-for", "10.0.0.9"));
+        assert!(Access::Local.check(&disguised).is_err());
+    }
+
+    #[test]
+    fn only_the_whole_token_authorizes_a_request() {
+        let token = Token::new("0123456789abcdef");
+        let authorizes = |given| token.authorizes(&head(&[("authorization", given)]));
+
+        assert!(authorizes("Bearer 0123456789abcdef"));
         for wrong in [
             "Bearer 0123456789abcdeg",
             "Bearer 0123456789abcde",
             "Bearer ",
             "0123456789abcdef",
         ] {
-            let head = with(&PROXY, ("authorization", wrong));
-            assert_eq!(status(token(), head), StatusCode::UNAUTHORIZED, "{wrong}");
-        }
-        let mut clear = with(&PROXY, good);
-        clear.insert("x-forwarded-proto", HeaderValue::from_static("http"));
-        assert_eq!(status(token(), clear), StatusCode::FORBIDDEN);
-        // A proxy that keeps the loopback host name.
-        assert_eq!(
-            status(local(None), with(&OWN, ("x-forwarded-for", "10.0.0.9"))),
-            StatusCode::FORBIDDEN
-        );
-    }
-
-    #[test]
-    fn remote_access_depends_only_on_the_token() {
-        let access = Access::Remote(Token::new("0123456789abcdef"));
-        let good = ("authorization", "Bearer 0123456789abcdef");
-        assert_eq!(access.check(&with(&OWN, good)), Ok(None));
-        assert!(access.wants_token(&head(&OWN)));
-        for refused in [head(&OWN), head(&PROXY), head(&[good])] {
-            assert!(access.check(&refused).is_err(), "{refused:?}");
+            assert!(!authorizes(wrong), "{wrong}");
         }
     }
 

@@ -98,13 +98,7 @@ fn refusal(status: StatusCode, why: impl ToString) -> Reply {
     (status, json!({ "error": why.to_string() }))
 }
 
-async fn offered(
-    State(Api {
-        operate, access, ..
-    }): State<Api>,
-    Query(place): Query<Where>,
-    head: HeaderMap,
-) -> Response {
+async fn offered(State(Api { operate, .. }): State<Api>, Query(place): Query<Where>) -> Response {
     let one = |action: &Action| {
         let input = action.input.as_ref();
         let input = input.map(|input| {
@@ -118,8 +112,7 @@ async fn offered(
     let actions = operate.actions(&place.path);
     let shown = actions.iter().filter(|action| !action.is_for_programs);
     let actions: Vec<_> = shown.map(one).collect();
-    let body = json!({ "actions": actions, "token": access.wants_token(&head) });
-    answer((StatusCode::OK, body))
+    answer((StatusCode::OK, json!({ "actions": actions })))
 }
 
 /// Handles `POST /api/actions`. An unknown action returns 404, and one that fails returns 409.

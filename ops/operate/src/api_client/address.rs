@@ -15,6 +15,7 @@ pub struct Address {
     pub(super) base: String,
     pub(super) is_tls: bool,
     pub(super) is_loopback: bool,
+    pub(super) port: u16,
 }
 
 /// The reason why a text is not an address. The message does not repeat the text.
@@ -74,6 +75,7 @@ impl FromStr for Address {
         Ok(Self {
             base: format!("{scheme}://{authority}{}", path.trim_end_matches('/')),
             is_tls,
+            port,
             is_loopback: host.eq_ignore_ascii_case("localhost")
                 || ip.is_ok_and(|ip| ip.to_canonical().is_loopback()),
         })

@@ -10,7 +10,7 @@ mod tests;
 use std::{fmt::Write as _, io, path::Path, sync::Arc, time::Duration};
 
 use serde_json::Value;
-use treewarden_base::text;
+use treewarden_base::{secret, text};
 use ureq::{
     Agent,
     http::{Request, StatusCode, header},
@@ -18,6 +18,8 @@ use ureq::{
 };
 
 pub use address::{Address, AddressError, redacted};
+
+use crate::{http::TOKEN_VARIABLE, token_file};
 
 /// The default address of the dashboard.
 pub const ADDR: &str = "127.0.0.1:9465";
@@ -71,8 +73,9 @@ impl Response {
 
 /// Sends a GET request, or a POST request if there is a JSON body. `timeout` covers all of it.
 ///
-/// The token in `TREEWARDEN_TOKEN` is sent over TLS and to loopback addresses. For TLS, the file
-/// in `TREEWARDEN_CA` replaces the system's certificate authorities.
+/// The token in `TREEWARDEN_TOKEN` is sent over TLS and to loopback addresses. Without one, a
+/// loopback address gets the token that a service of this user has generated for its port. For TLS,
+/// the file in `TREEWARDEN_CA` replaces the system's certificate authorities.
 ///
 /// # Errors
 ///
@@ -83,15 +86,22 @@ pub fn request(
     json: Option<&str>,
     timeout: Duration,
 ) -> io::Result<Response> {
-    let invalid = |error| io::Error::new(io::ErrorKind::InvalidInput, error);
-    let token = std::env::var("TREEWARDEN_TOKEN").unwrap_or_default();
-    let client = Client {
-        address: addr.parse::<Address>().map_err(invalid)?,
-        token: text::trim(&token).replace(char::is_control, ""),
-        timeout,
-        bytes_max: RESPONSE_BYTES_MAX,
-    };
-    client.send(target, json)
+    Client::new(addr, timeout)?.send(target, json)
+}
+
+/// Returns the URL that signs a browser in to the dashboard, without checking it. It has the token
+/// that [`request`] would send, in its fragment, which a browser sends to no server.
+///
+/// # Errors
+///
+/// Fails if the address is invalid, or if the file with the token cannot be read.
+pub fn link(addr: &str) -> io::Result<String> {
+    let client = Client::new(addr, CONNECT_TIMEOUT)?;
+    let base = &client.address.base;
+    Ok(match client.token() {
+        Some(token) => format!("{base}/#token={}", encoded(token)),
+        None => format!("{base}/"),
+    })
 }
 
 struct Client {
@@ -103,6 +113,28 @@ struct Client {
 }
 
 impl Client {
+    fn new(addr: &str, timeout: Duration) -> io::Result<Self> {
+        let invalid = |error: String| io::Error::new(io::ErrorKind::InvalidInput, error);
+        let mut address: Address = addr.parse().map_err(|error| invalid(format!("{error}")))?;
+
+        let given = secret::read(TOKEN_VARIABLE, |name| std::env::var_os(name)).map_err(invalid)?;
+        let token = match given.filter(|token| !token.is_empty()) {
+            None if address.is_loopback => {
+                // Another user can listen at the same port of `::1`, which the name may mean too.
+                address.base = (address.base).replacen("http://localhost:", "http://127.0.0.1:", 1);
+                token_file::read(address.port)
+            }
+            given => given,
+        };
+
+        Ok(Self {
+            address,
+            token: text::trim(&token.unwrap_or_default()).replace(char::is_control, ""),
+            timeout,
+            bytes_max: RESPONSE_BYTES_MAX,
+        })
+    }
+
     /// Sends a GET request, or a POST request if `json` is given. `target` is the path and the
     /// query. An error status is returned as a response, with a hint for a redirect or status 401.
     fn send(&self, target: &str, json: Option<&str>) -> io::Result<Response> {
@@ -157,8 +189,11 @@ impl Client {
 
     fn token_hint(&self) -> &'static str {
         match self.token() {
-            Some(_) => "check the token in TREEWARDEN_TOKEN",
-            None if self.token.is_empty() => "put the service's token in TREEWARDEN_TOKEN",
+            Some(_) => "check the token in TREEWARDEN_TOKEN, or set it to the service's token",
+            None if self.token.is_empty() => {
+                "run this command as the service's user on its machine, or put the service's token \
+                 in TREEWARDEN_TOKEN"
+            }
             None => "the token is only sent to https:// and loopback addresses",
         }
     }

@@ -72,7 +72,7 @@ pub(super) async fn require_token(
     }
     // The dashboard recognizes the realm and prompts for the token.
     let challenge = [(header::WWW_AUTHENTICATE, "Bearer realm=\"treewarden\"")];
-    let error = "the token is missing or wrong; send it as `Authorization: Bearer TOKEN`, or set TREEWARDEN_TOKEN for the CLI";
+    let error = "the token is missing or wrong; send it as `Authorization: Bearer TOKEN`";
     (
         StatusCode::UNAUTHORIZED,
         challenge,

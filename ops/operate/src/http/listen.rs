@@ -7,16 +7,20 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
 };
 
+use treewarden_base::secret;
 use treewarden_runtime::Setup;
 
 use super::wire::Acceptor;
 use crate::actions::{Access, TOKEN_MIN, Token};
 use crate::keys;
 
+/// The variable with the token, for both a service and the `treewarden` command.
+pub(crate) const TOKEN_VARIABLE: &str = "TREEWARDEN_TOKEN";
+
 /// The addresses and access rules of the server.
 ///
 /// Create it from the address for probes and metrics. By default, the dashboard listens on
-/// `127.0.0.1` at the next port.
+/// `127.0.0.1` at the next port. Its API always needs a [token](Self::token).
 ///
 /// ```
 /// use std::net::SocketAddr;
@@ -62,8 +66,8 @@ impl From<SocketAddr> for Listen {
 impl Listen {
     /// Sets the address of the dashboard.
     ///
-    /// The dashboard shows actor names and error messages. Keep it on loopback and use `ssh -L` or
-    /// `kubectl port-forward`, or protect it with [`require_token`](Self::require_token).
+    /// On a network address, it needs TLS to protect its token. Otherwise keep it on loopback, and
+    /// use `ssh -L` or `kubectl port-forward`.
     pub fn page(mut self, addr: SocketAddr) -> Self {
         self.page = Some(addr);
         self
@@ -84,22 +88,22 @@ impl Listen {
         self
     }
 
-    /// Sets the bearer token that authorizes actions through a local proxy, over TLS.
+    /// Sets the bearer token that each request to the dashboard's API needs. Probes and `/metrics`
+    /// stay open.
     ///
-    /// The token must have at least 16 characters. Surrounding whitespace and a byte order mark are
-    /// ignored. Without a token, only clients that connect directly to loopback can run actions.
+    /// The token must have at least 16 printable ASCII characters. Surrounding whitespace and a byte
+    /// order mark are ignored.
     ///
-    /// The proxy must send `X-Forwarded-Proto` and `X-Forwarded-For`, as most proxies do.
+    /// The default is the token in `TREEWARDEN_TOKEN`, or in the file that `TREEWARDEN_TOKEN_FILE`
+    /// names. Without those, the server writes a random token to a private file, in which the
+    /// `treewarden` command of the same user finds it. If that fails, it logs the cause and serves
+    /// no dashboard.
     pub fn token(mut self, token: impl Into<String>) -> Self {
         self.token = Some(Token::new(&token.into()));
         self
     }
 
-    /// Requires the [token](Self::token) for every request to the dashboard's API, including reads
-    /// and requests from loopback.
-    ///
-    /// The dashboard prompts for the token, and the CLI reads it from `TREEWARDEN_TOKEN`. Probes
-    /// and `/metrics` stay open. Without TLS, the token is sent unencrypted.
+    /// Makes a missing [token](Self::token) an error, instead of generating one.
     pub fn require_token(mut self) -> Self {
         self.requires_token = true;
         self
@@ -118,8 +122,7 @@ impl Listen {
     ///     .page("0.0.0.0:9465".parse().unwrap())
     ///     .host("ops.example.com")
     ///     .tls("certs/ops.pem", "certs/ops-key.pem")
-    ///     .token(std::env::var("OPS_TOKEN").unwrap())
-    ///     .require_token();
+    ///     .token(std::env::var("OPS_TOKEN").unwrap());
     /// # let _ = listen;
     /// ```
     #[cfg(feature = "tls")]
@@ -140,8 +143,8 @@ impl Listen {
     ///
     /// Returns the error with which [`serve`](fn@crate::serve) would reject this configuration.
     pub fn check(&self) -> io::Result<()> {
-        self.access(self.acceptor()?.is_some())?;
-        self.required_token().map(drop)
+        self.acceptor()?;
+        self.given_token().map(drop)
     }
 
     #[cfg(feature = "tls")]
@@ -161,42 +164,45 @@ impl Listen {
     }
 
     /// Returns the rule for actions.
-    pub(super) fn access(&self, is_tls: bool) -> io::Result<Access> {
-        if self.token.as_ref().is_some_and(Token::is_short) {
-            return Err(invalid(format!(
-                "the token of `Listen::token` must have at least {TOKEN_MIN} characters"
-            )));
+    pub(super) fn access(&self, is_tls: bool) -> Access {
+        if self.is_read_only {
+            Access::ReadOnly
+        } else if self.is_local() {
+            Access::Local
+        } else if is_tls {
+            Access::Remote
+        } else {
+            Access::Open
         }
-        Ok(match &self.token {
-            _ if self.is_read_only => Access::ReadOnly,
-            token if self.is_local() => Access::Local(token.clone()),
-            Some(token) if is_tls => Access::Remote(token.clone()),
-            _ => Access::Open,
-        })
     }
 
-    /// Returns the token that every API request must have, if there is one.
-    pub(super) fn required_token(&self) -> io::Result<Option<Token>> {
-        match &self.token {
-            _ if !self.requires_token => Ok(None),
-            Some(token) if token.fits_in_header() => Ok(Some(token.clone())),
-            Some(_) => Err(invalid(
-                "the token of `Listen::token` must be printable ASCII",
-            )),
-            None => Err(invalid(
-                "`Listen::require_token` needs a token; set one with `Listen::token`",
-            )),
+    /// Returns the token that the program or its environment has set, if there is one.
+    pub(super) fn given_token(&self) -> io::Result<Option<Token>> {
+        let (token, source) = match &self.token {
+            Some(token) => (Some(token.clone()), "`Listen::token`"),
+            None => {
+                let text = secret::read(TOKEN_VARIABLE, |name| std::env::var_os(name));
+                let text = text.map_err(invalid)?.filter(|text| !text.is_empty());
+                (text.map(|text| Token::new(&text)), TOKEN_VARIABLE)
+            }
+        };
+
+        match token {
+            None if self.requires_token => Err(invalid(format!(
+                "`Listen::require_token` needs a token; set one with `Listen::token` or {TOKEN_VARIABLE}"
+            ))),
+            Some(token) if token.is_short() || !token.fits_in_header() => Err(invalid(format!(
+                "the token of {source} must have at least {TOKEN_MIN} characters, all of them printable ASCII"
+            ))),
+            token => Ok(token),
         }
     }
 
     /// Describes the dashboard to the audit.
-    pub(super) fn setup(&self) -> Option<Setup> {
+    pub(super) fn setup(&self, is_tls: bool) -> Option<Setup> {
         let setup = Setup::new(keys::dashboard::KIND, "dashboard")
             .with(keys::dashboard::ADDRESS, self.page?.to_string())
-            .with(
-                keys::dashboard::PUBLIC,
-                !self.is_local() && !self.requires_token,
-            );
+            .with(keys::dashboard::PUBLIC, !self.is_local() && !is_tls);
         Some(setup)
     }
 }
@@ -210,18 +216,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dashboard_is_public_off_loopback_unless_reads_need_the_token() {
+    fn dashboard_is_public_off_loopback_unless_it_has_tls() {
         let local = || Listen::from(SocketAddr::from(([0, 0, 0, 0], 9464)));
         let remote = || local().page(([0, 0, 0, 0], 9465).into());
-        let is_public = |listen: Listen| {
-            listen
-                .setup()
-                .map(|setup| setup.is(keys::dashboard::PUBLIC))
+        let is_public = |listen: Listen, is_tls| {
+            let setup = listen.setup(is_tls);
+            setup.map(|setup| setup.is(keys::dashboard::PUBLIC))
         };
-        assert_eq!(is_public(local()), Some(false));
-        assert_eq!(is_public(remote()), Some(true));
-        assert_eq!(is_public(remote().token("t")), Some(true));
-        assert_eq!(is_public(remote().token("t").require_token()), Some(false));
-        assert_eq!(is_public(remote().no_page()), None);
+        assert_eq!(is_public(local(), false), Some(false));
+        assert_eq!(is_public(remote(), false), Some(true));
+        assert_eq!(is_public(remote(), true), Some(false));
+        assert_eq!(is_public(remote().no_page(), false), None);
     }
 }

@@ -34,6 +34,8 @@ use treewarden_supervisor::{Child, Shutdown};
 
 pub(crate) use self::connections::KeepOpen;
 pub use self::listen::Listen;
+#[cfg(feature = "api-client")]
+pub(crate) use self::listen::TOKEN_VARIABLE;
 use self::{
     connections::{Connections, Slot},
     guard::Hosts,
@@ -42,7 +44,7 @@ use self::{
 use crate::{
     Operate,
     actions::{self, Access, Token},
-    page,
+    page, token_file,
 };
 
 /// How long a stopping server waits for responses in progress.
@@ -136,14 +138,20 @@ impl Operate {
     fn serve_on(&self, listen: Listen) -> io::Result<Server> {
         let acceptor = listen.acceptor()?;
         let is_tls = acceptor.is_some();
-        let access = listen.access(is_tls)?;
-        let token = listen.required_token()?;
+        let given_token = listen.given_token()?;
         let runtime = ServerRuntime::new()?;
         let probes = runtime.bind(listen.probes, "probes and metrics", "`serve`")?;
         let page = listen
             .page
             .map(|addr| runtime.bind(addr, "the dashboard", "`Listen::page`"));
-        let page = page.transpose()?;
+
+        // A dashboard without a token stays closed, because the port is dropped here.
+        let (page, token) = (page.transpose()?)
+            .and_then(|port| {
+                let token = given_token.or_else(|| generated_token(&port, runtime.get()))?;
+                Some((port, token))
+            })
+            .unzip();
 
         let (stop, stopped) = watch::channel(());
         let server = Server {
@@ -155,11 +163,12 @@ impl Operate {
         };
         // TLS and the token apply only to the dashboard, so the probe listener gets no acceptor.
         let mut listeners = vec![(Connections::new(probes, None), self.probes())];
-        if let (Some(page), Some(setup)) = (page, listen.setup()) {
+        if let (Some(page), Some(setup)) = (page, listen.setup(is_tls)) {
             // The setup of the dashboard is reported only for as long as its port exists.
             let port = Arc::downgrade(&page);
             let setups = move || port.upgrade().map(|_| vec![setup.clone()]);
             self.system().setups().add(setups);
+            let access = listen.access(is_tls);
             let router = self.page(listen.hosts, access, token);
             listeners.push((Connections::new(page, acceptor), router));
             task::detach_on(runtime.get().handle(), self.clone().keep_history());
@@ -237,6 +246,39 @@ impl Operate {
         let hosts = hosts.iter().map(|host| host.to_ascii_lowercase());
         self.page(hosts.collect(), access, None)
     }
+}
+
+/// Returns the token in the file for this port, which it keeps in place while the runtime runs.
+/// If that file cannot be written, it logs why and returns `None`.
+fn generated_token(port: &Port, runtime: &Runtime) -> Option<Token> {
+    let file = token_file::path(port.address().port());
+    let text = match token_file::read_or_write(&file, token_file::generate) {
+        Ok(text) => text,
+        Err(error) => {
+            tracing::error!(
+                "the dashboard is closed, because its token cannot be written to {}: {error}; set \
+                 TREEWARDEN_TOKEN or TREEWARDEN_TOKEN_FILE",
+                file.display()
+            );
+            return None;
+        }
+    };
+    tracing::info!(
+        "the dashboard's token is in {}; `treewarden dashboard --at {}` prints a link with it",
+        file.display(),
+        port.address().port()
+    );
+
+    // The operating system removes such files when they are old, or when their user logs out.
+    let token = Token::new(&text);
+    task::detach_on(runtime.handle(), async move {
+        loop {
+            tokio::time::sleep(CHECK_EVERY).await;
+            // The next round tries again.
+            let _ = token_file::read_or_write(&file, || Ok(text.clone()));
+        }
+    });
+    Some(token)
 }
 
 /// The server's runtime. Unlike a plain [`Runtime`], it may be dropped in an async context.

@@ -23,7 +23,7 @@ async fn idle_timeout_spares_a_connection_that_waits_for_its_action() {
         }
     });
     system.actions().add(move || Some(vec![purge.clone()]));
-    let router = Operate::attach(&system).page(Vec::new(), Access::Local(None), None);
+    let router = Operate::attach(&system).page(Vec::new(), Access::Local, None);
     let port = Arc::new(Port::bind(([127, 0, 0, 1], 0).into()).unwrap());
     let address = port.address();
     let (_stop, stopped) = watch::channel(());

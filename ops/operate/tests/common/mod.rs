@@ -15,7 +15,7 @@ use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
 };
-use treewarden_operate::{Listen, Operate, Server};
+use treewarden_operate::{Listen, Operate, Server, token_file};
 use treewarden_runtime::{Actor, Context, Failure, System};
 use treewarden_supervisor::{Child, Supervisor, Tree};
 use treewarden_test_support::{TempDir, free_port, repository, soon, this_test};
@@ -28,13 +28,19 @@ pub(crate) struct Answer {
     pub(crate) body: String,
 }
 
-/// Sends a GET request with the server's address as its `Host`.
+/// Returns the header line with the token that a dashboard at this address has generated.
+pub(crate) fn authorization(addr: SocketAddr) -> String {
+    let token = token_file::read(addr.port());
+    token.map_or_default(|token| format!("Authorization: Bearer {token}\r\n"))
+}
+
+/// Sends a GET request with the server's address as its `Host`, and with its generated token.
 pub(crate) async fn get(addr: SocketAddr, path: &str) -> Answer {
-    ask(
-        addr,
-        &format!("GET {path} HTTP/1.1\r\nHost: {addr}\r\nConnection: close\r\n\r\n"),
-    )
-    .await
+    let head = format!(
+        "Host: {addr}\r\nConnection: close\r\n{}",
+        authorization(addr)
+    );
+    ask(addr, &format!("GET {path} HTTP/1.1\r\n{head}\r\n")).await
 }
 
 /// Sends a raw request, and reads until the server closes the connection.

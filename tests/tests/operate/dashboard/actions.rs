@@ -122,7 +122,7 @@ async fn refusal_is_reported_in_the_words_of_the_process() {
     let system = System::new("shop");
     let operate = Operate::attach(&system);
     let _tree = shop(&system).await;
-    let server = operate.serve(anywhere().token(TOKEN).require_token());
+    let server = operate.serve(anywhere().token(TOKEN));
     open(
         &browser,
         server.unwrap().page_addr().unwrap(),
@@ -138,7 +138,7 @@ async fn refusal_is_reported_in_the_words_of_the_process() {
     until_true(&browser, "document.querySelector('#offline').hidden").await;
 
     // Status 401, as after the token has been replaced.
-    let expire = "sessionStorage.setItem('required-token', 'expired')";
+    let expire = "sessionStorage.setItem('token', 'expired')";
     browser.run(expire).await;
     activate(&browser, "[data-act='/app/mail']", "").await;
     browser.until_text("#login", "The token was rejected").await;

@@ -7,19 +7,15 @@ mod navigation;
 mod orders;
 mod views;
 
-use std::net::SocketAddr;
-
 use treewarden_test_support::until_async;
 
 use crate::operate::common::browser::Browser;
 
+use super::open;
+
 /// The key codes of WebDriver.
 const ENTER: &str = "\u{E007}";
 const TAB: &str = "\u{E004}";
-
-async fn open(browser: &Browser, page: SocketAddr, view: &str) {
-    browser.open(&format!("http://{page}/{view}")).await;
-}
 
 /// Waits until an expression is true in the page.
 async fn until_true(browser: &Browser, expression: &str) {

@@ -147,6 +147,16 @@ async fn stopped_child_is_a_problem_on_the_page_in_top_and_in_the_probe() {
         .until_text("#work", "durable messages\tno data")
         .await;
 
+    // The page of the stuck order is not green either, and leads back to the verdict.
+    browser.run("location.hash = '#type=orders&key=2'").await;
+    browser.until_text("#entity-summary", MESSAGING).await;
+    activate(&browser, "#entity-summary a", "The service").await;
+    browser.until_text("#verdict", &remedy).await;
+    assert_eq!(browser.complaints().await, [""; 0]);
+    browser
+        .run("location.hash = '#below=/service/orders'")
+        .await;
+
     let top = orders.cli(&["top", "--once"]);
     assert!(top.contains("NOT WELL") && top.contains(&remedy), "{top}");
     let probe = get(orders.probes, "/readyz").await.body;
@@ -261,9 +271,10 @@ async fn server_of_the_dashboard_cannot_be_stopped() {
 
     let order = r#"{"path": "/service/operate", "verb": "stop"}"#;
     let request = format!(
-        "POST /api/actions HTTP/1.1\r\nHost: {}\r\nConnection: close\r\nTreewarden-Action: 1\r\n\
+        "POST /api/actions HTTP/1.1\r\nHost: {}\r\nConnection: close\r\nTreewarden-Action: 1\r\n{}\
          Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{order}",
         orders.page,
+        crate::operate::common::authorization(orders.page),
         order.len()
     );
     let refusal = ask(orders.page, &request).await;

@@ -134,9 +134,7 @@ async fn content_needs_the_right_to_act_and_stays_out_of_the_events() {
         events.contains("inspect") && !events.contains("secret"),
         "{events}"
     );
-    let guarded = operate
-        .serve(anywhere().token("0123456789abcdef").require_token())
-        .unwrap();
+    let guarded = operate.serve(anywhere().token("0123456789abcdef")).unwrap();
     let status = "/api/entity/status?type=carts&key=a";
     assert_eq!(get(guarded.page_addr().unwrap(), status).await.status, 401);
     assert_eq!(
@@ -165,7 +163,7 @@ async fn operator_follows_the_verdict_to_an_entity_and_discards_its_message() {
         &[send("7", note("bad item")), send("7", note("next"))],
     )
     .await;
-    browser.open(&format!("http://{page}/")).await;
+    crate::operate::open(&browser, page, "").await;
     browser.until_text("#verdict .error a", "carts/7").await;
     browser.until_text("#verdict", "dead letters").await;
     browser

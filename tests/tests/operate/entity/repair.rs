@@ -84,9 +84,7 @@ async fn operator_finds_out_why_an_order_failed_and_repairs_it() {
     let app = start_shop().await;
     fail_order(&app).await;
     let (_server, _, page) = serve(&Operate::attach(app.system(0)));
-    browser
-        .open(&format!("http://{page}/#type=orders&key={KEY}"))
-        .await;
+    crate::operate::open(&browser, page, &format!("#type=orders&key={KEY}")).await;
     until_part(&browser, "#entity-summary", "has given up").await;
     assert_has(
         &browser.text("#entity-history").await,

@@ -220,8 +220,15 @@ impl Pod {
     }
 
     pub(super) async fn audit(&self) -> serde_json::Value {
-        let request = "GET /api/audit HTTP/1.0\r\nHost: localhost\r\n\r\n";
-        let answer = ask((self.ip, 9465).into(), request).await;
+        // The token is where the manifest's comment says, in the directory of the pod's user.
+        let process = std::fs::metadata(format!("/proc/{}", self.process.id()));
+        let user = std::os::unix::fs::MetadataExt::uid(&process.expect("the pod runs"));
+        let token = std::fs::read_to_string(format!("/dev/shm/treewarden-{user}/9465.token"));
+        let token = token.expect("the pod has written its token");
+
+        let head = format!("Host: localhost\r\nAuthorization: Bearer {token}");
+        let request = format!("GET /api/audit HTTP/1.0\r\n{head}\r\n\r\n");
+        let answer = ask((self.ip, 9465).into(), &request).await;
         serde_json::from_str(&answer.body).expect("it is JSON")
     }
 

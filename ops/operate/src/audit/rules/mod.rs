@@ -142,8 +142,8 @@ const RULES: &[Rule] = &[
     Rule {
         name: "OpenDashboard",
         risk: Risk::Medium,
-        then: "Every client that can reach this address can read actor names and error messages, which may contain user data.",
-        remedy: "Set Listen::token and Listen::require_token, or keep the dashboard on loopback.",
+        then: "The dashboard's token and its data cross the network unencrypted.",
+        remedy: "Set Listen::tls, or keep the dashboard on loopback.",
         find: deployment::open_dashboard,
     },
     Rule {

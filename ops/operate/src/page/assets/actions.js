@@ -22,9 +22,9 @@ function showDialog(title, ...content) {
 async function loadActions(path) {
   const title = path || "Actions";
   const isShown = showDialog(title, quiet("Loading …"));
-  const { actions, token, error } = await api(`actions?${new URLSearchParams({ path })}`);
+  const { actions, error } = await api(`actions?${new URLSearchParams({ path })}`);
   if (!isShown()) return null;
-  if (!error) return actions.map((action) => ({ ...action, needsToken: token && !sessionStorage.getItem("required-token") }));
+  if (!error) return actions;
   showDialog(title, errorText(error));
   return null;
 }
@@ -75,14 +75,13 @@ function field(label, name, attributes) {
 }
 
 function confirmAction(action) {
-  const { input, target, needsToken } = action;
+  const { input, target } = action;
   const shownTarget = make("b", {}, make("bdi", { class: "exact" }, target));
   const form = make("form", { class: action.is_destructive ? "destructive" : null },
     make("p", {}, action.effect),
     input && field(input.label, "value", { value: input.now, required: input.is_optional ? null : "", maxlength: null }),
     target != null || (input && action.is_destructive) ? make("p", {}, "Target: ", shownTarget) : null,
     field("Your name, for the event log", "by", { value: localStorage.getItem("name") ?? "", required: "", maxlength: 64 }),
-    needsToken ? field("Token", "token", { type: "password", value: sessionStorage.getItem("token") ?? "", required: "" }) : null,
     make("button", { class: "do" }, `Yes, ${action.verb}`),
     make("div", { class: "outcome" }));
 
@@ -98,7 +97,7 @@ function confirmAction(action) {
 
   showDialog(`${action.verb} ${action.path}`, form);
   form.querySelector("input").focus();
-  if (action.is_read_only && !input && target == null && !needsToken) act(action, { by: localStorage.getItem("name") || ANONYMOUS }, form);
+  if (action.is_read_only && !input && target == null) act(action, { by: localStorage.getItem("name") || ANONYMOUS }, form);
 }
 
 /** Runs an action from its form, and shows the result. */
@@ -106,7 +105,6 @@ async function act(action, { value: entered, ...operator }, form) {
   if (form.ariaBusy) return;
   form.ariaBusy = "true";
   if (operator.by !== ANONYMOUS) localStorage.setItem("name", operator.by);
-  if (operator.token) sessionStorage.setItem("token", operator.token);
 
   const [began, outcome] = [Date.now(), form.querySelector(".outcome")];
   const showProgress = (text) => update(outcome, make("p", { role: "status" }, `Running for ${span(Date.now() - began)}`, text && `: ${text}`));
@@ -150,8 +148,8 @@ const STARTS_WORK = /^(start backup\/|upgrade\S* formats\/|(remove|replace) node
 const oneSecond = () => new Promise((resolve) => setTimeout(resolve, 1000));
 
 /** Runs an action to its end. Resolves to an object with `done` or `error`. */
-async function perform({ path, verb, value }, { by, token }, showProgress = () => {}) {
-  const headers = { "Content-Type": "application/json", "Treewarden-Action": "1", ...(token && { Authorization: `Bearer ${token}` }) };
+async function perform({ path, verb, value }, { by }, showProgress = () => {}) {
+  const headers = { "Content-Type": "application/json", "Treewarden-Action": "1" };
   const post = (target, order) => api(target, { method: "POST", headers, body: order && JSON.stringify({ path, by, ...order }) });
   const title = `${verb} ${path}`;
   const isBackup = title.startsWith("start backup/");

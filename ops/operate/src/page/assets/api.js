@@ -1,5 +1,5 @@
 "use strict";
-// Requests to the process, and the token that they may need.
+// Requests to the process, and the token that they need.
 
 /** The process has this long for a response. A long action is polled, so its requests are short too. */
 const RESPONSE_TIMEOUT = 20e3;
@@ -7,7 +7,7 @@ const NO_RESPONSE = "The process did not respond.";
 
 /** Sends a request. Resolves to its response, or to null if there is none. */
 async function send(path, options = {}) {
-  const token = sessionStorage.getItem("required-token");
+  const token = sessionStorage.getItem("token");
   const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...options.headers };
   const response = await fetch(`api/${path}`, { ...options, headers }).catch(() => null);
   if (response?.headers.get("WWW-Authenticate")?.includes('realm="treewarden"')) promptForToken();
@@ -36,11 +36,11 @@ async function failureOf(response) {
   return { error: words || `The request failed with status ${response.status}.`, isUnanswered };
 }
 
-/** Shows the form for the token, which `Listen::require_token` demands. */
+/** Shows the form for the token. */
 function promptForToken() {
   if (!$("#login").hidden) return;
-  $("#login .error").hidden = !sessionStorage.getItem("required-token");
-  sessionStorage.removeItem("required-token");
+  $("#login .error").hidden = !sessionStorage.getItem("token");
+  sessionStorage.removeItem("token");
   pause();
   dialog.close();
   $("#login").hidden = false;
@@ -48,12 +48,31 @@ function promptForToken() {
   $("#login input").focus();
 }
 
-$("#login").addEventListener("submit", (event) => {
-  event.preventDefault();
-  sessionStorage.setItem("required-token", $("#login input").value.trim());
+/** Keeps a token until the tab is closed, and leaves the form. */
+function signIn(token) {
+  sessionStorage.setItem("token", token);
   $("#login").reset();
   $("#login").hidden = true;
   $("main").hidden = false;
+}
+
+/** Signs in with the token in a link, and removes it from the address. Returns whether there was one. */
+function signInFromLink() {
+  const wanted = new URLSearchParams(location.hash.slice(1));
+  if (!wanted.has("token")) return false;
+  signIn(wanted.get("token"));
+  wanted.delete("token");
+  history.replaceState(history.state, "", wanted.size ? `#${wanted}` : location.pathname);
+  return true;
+}
+
+// This runs before the other scripts read the address, also if a link is pasted into an open page.
+signInFromLink();
+addEventListener("hashchange", () => signInFromLink() && audit());
+
+$("#login").addEventListener("submit", (event) => {
+  event.preventDefault();
+  signIn($("#login input").value.trim());
   go();
   audit();
 });
