@@ -20,3 +20,4 @@ mod processes;
 mod released_data;
 mod service;
 mod transfers;
+mod upstreams;
