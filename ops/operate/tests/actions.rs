@@ -97,7 +97,7 @@ async fn stop_and_start_of_a_child_are_recorded_with_the_operator() {
 #[tokio::test]
 async fn result_of_a_run_needs_the_access_of_an_action() {
     let (_server, _, page) = serve(&Operate::attach(&System::new("test")));
-    for (head, status) in [(own(page), 410), (format!("Host: {page}\r\n"), 403)] {
+    for (head, status) in [(own(page), 410), (format!("Host: {page}\r\n"), 401)] {
         let request =
             format!("POST /api/actions/wait?run=7 HTTP/1.1\r\nConnection: close\r\n{head}\r\n");
         assert_eq!(ask(page, &request).await.status, status);

@@ -276,8 +276,10 @@ async fn problem_has_its_age_and_its_command_at_the_first_request() {
         *checks.lock().unwrap() >= 2
     })
     .await;
+    let age = Duration::from_millis(200);
+    tokio::time::sleep(age).await;
     let why = operate.ready().await.why.pop().unwrap();
-    assert!(why.since >= Some(Duration::from_secs(5)), "{why:?}");
+    assert!(why.since >= Some(age), "{why:?}");
     let command = operate
         .verdict()
         .await

@@ -109,7 +109,9 @@ async fn replaced_certificate_is_used_once_its_key_matches() {
     };
     copy(&old, "page.pem");
     copy(&old, "page-key.pem");
-    let server = Operate::attach(&system).serve(served.listen()).unwrap();
+    let server = Operate::attach(&system)
+        .serve(served.listen().token(TOKEN))
+        .unwrap();
     let page = server.page_addr().unwrap();
     let host = format!("Host: localhost:{}\r\n", page.port());
     copy(&new, "page.pem");

@@ -144,6 +144,11 @@ async fn too_deep_reply_fails_its_ask_and_is_counted() {
     let unsent = soon(forum.ask(|reply| Msg::Make(2000, reply))).await;
     assert_eq!(unsent, Err(AskError::NoReply.into()));
     assert_eq!(b.count(LinkCount::RepliesUnsent), 1);
+
+    // Only the first reply of a type gets a trial, in which its sender would notice the depth.
+    soon(forum.ask(|reply| Msg::MakeUnchecked(1, reply)))
+        .await
+        .unwrap();
     let undecoded = soon(forum.ask(|reply| Msg::MakeUnchecked(100_000, reply))).await;
     assert_eq!(undecoded.err(), Some(AskError::NoReply.into()));
     assert_eq!(a.count(LinkCount::MessagesUndecodable), 1);

@@ -263,10 +263,11 @@ fn lost_node_comes_before_the_problems_that_it_may_explain() {
     let by_layer = ["catalog", "consensus", "sharding/shop", "projection/totals"];
     assert_eq!(findings(&scene, 1), by_layer);
 
+    // Only the loss of the store's majority is worse news.
     scene.tell(100, "member/b", "member.unreachable", "");
     let expected = [
+        "consensus",
         "member/b",
-        "consensus by member/b",
         "sharding/shop by member/b",
         "projection/totals by member/b",
         "catalog",

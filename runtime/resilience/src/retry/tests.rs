@@ -77,8 +77,15 @@ fn retry_after_adds_to_the_backoff_up_to_the_deadline() {
     check(
         config(),
         Idempotency::No,
-        refused.after(Duration::MAX),
+        refused.after(Duration::MAX - ms(1)),
         too_late,
+    );
+    let forbidden = Err(GiveUp::Forbidden);
+    check(
+        config(),
+        Idempotency::No,
+        refused.without_retry(),
+        forbidden,
     );
 }
 

@@ -260,10 +260,13 @@ fn pending_work_of_all_nodes_is_counted() {
             pending(&app).await,
             "bills activity charge 5 0 bills message credit 5 0 bills outcome paid 10 0",
         );
-        assert_eq!(
-            report(&app, "a").await["timers"]["listed"][0]["is_never_due"],
-            true
-        );
+
+        // The report shows the timer of a request in the row of that request.
+        let report = report(&app, "a").await;
+        assert_eq!(report["timers"]["listed"], json!([]));
+        let rows = report["outgoing"]["listed"].as_array().unwrap();
+        let request = rows.iter().find(|row| row["name"] == "credit").unwrap();
+        assert_eq!(request["timeout_at"], Value::Null);
     });
 }
 
