@@ -39,10 +39,9 @@ impl Actor for Printer {
 
 #[tokio::main(flavor = "current_thread")]
 pub(crate) async fn main() -> Result<(), Failure> {
-    // The default capacity is 1024. With `drain`, the shutdown waits for the queued pages.
-    let printer = Child::actor("printer", |_init| async { Ok(Printer) })
-        .mailbox(Mailbox::bounded(2))
-        .drain(true);
+    // The default capacity is 1024. The shutdown waits for the queued pages.
+    let printer =
+        Child::actor("printer", |_init| async { Ok(Printer) }).mailbox(Mailbox::bounded(2));
     let tree = Supervisor::one_for_one("office")
         .child(printer)
         .start(&System::new("office"))

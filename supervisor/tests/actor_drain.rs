@@ -102,12 +102,6 @@ async fn drain_by_a_supervisor_ends_with_its_incarnation() {
     let app = Supervisor::one_for_all("app").children([puppet("a", &log), b]);
     let tree = start(app, &log).await;
 
-    // The child crashes in the drain of a group restart.
-    queue(&tree, "b", [Order::Busy(SECOND), Order::Fail]);
-    queue(&tree, "a", [Order::Fail]);
-    sleep(100 * SECOND).await;
-    assert_eq!(log.take(), "-a -b +a +b");
-
     // A stop by a call also ends a drain that the program has requested.
     queue(&tree, "b", [Order::Busy(SECOND), Order::Fail]);
     actor(&tree, "b").drain();

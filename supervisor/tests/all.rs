@@ -11,6 +11,7 @@ mod change;
 mod combined;
 mod common;
 mod contained;
+mod defaults;
 mod dispatchers;
 mod draining;
 mod embedding;

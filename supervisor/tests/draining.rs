@@ -93,7 +93,7 @@ async fn work_keeps_its_time_after_a_group_failure_in_the_drain() {
     });
     let expected = "ended (shutdown) after 5s\n\
                     /app/idle#1 did not stop within 5s; killed\n\
-                    /app/store was waiting for its restart, and did not finish its work";
+                    /app/store did not finish its work";
     assert_eq!(tree.shutdown().await.to_string(), expected);
 }
 

@@ -245,10 +245,10 @@ async fn slow_probe_does_not_make_a_first_failure_the_last() {
         .await
         .expect("it starts");
     fail(&tree, "a").await;
-    assert!(timeout(5 * SECOND, tree.wait()).await.is_err());
+    assert!(timeout(8 * SECOND, tree.wait()).await.is_err());
     assert_eq!(state_of(&tree, "a"), "running");
 
-    // The second failure comes after five seconds without a healthy run.
+    // The second failure comes after eight seconds without a healthy run.
     fail(&tree, "a").await;
     let reason = timeout(5 * SECOND, tree.wait()).await;
     assert!(matches!(reason, Ok(ExitReason::Escalated(_))));

@@ -60,7 +60,9 @@ impl Actor for Busy {
     async fn handle(&mut self, msg: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         self.handled.fetch_add(1, Ordering::Relaxed);
         match msg {
-            Msg::Work(time, reply) => cx.pipe(sleep(time), |()| Msg::Done(reply)).await,
+            Msg::Work(time, reply) => {
+                cx.pipe(sleep(time), |()| Msg::Done(reply)).await;
+            }
             Msg::Done(reply) => reply.send(()),
             Msg::Later(reply) if cx.incarnation() == 1 => {
                 let stashed = cx.stash(Msg::Later(reply));

@@ -199,18 +199,14 @@ async fn check_victims_queue(child: impl FnOnce(Child) -> Child, dead: u64, hand
 }
 
 #[tokio::test(start_paused = true)]
-async fn group_restart_turns_sibling_queues_into_dead_letters() {
-    check_victims_queue(|child| child, 2, "").await;
+async fn group_restart_discards_sibling_queues_on_request() {
+    let discard = |child: Child| child.queue_on_group_restart(QueueFate::DeadLetters);
+    check_victims_queue(discard, 2, "").await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn group_restart_keeps_sibling_queues_if_configured() {
-    check_victims_queue(
-        |child| child.queue_on_group_restart(QueueFate::Keep),
-        0,
-        " m m",
-    )
-    .await;
+async fn group_restart_keeps_sibling_queues() {
+    check_victims_queue(|child| child, 0, " m m").await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -191,8 +191,8 @@ async fn loop_with_its_own_token_finishes_its_cleanup() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_busy_loops_delay_a_shutdown_and_only_once() {
-    for (period, delay) in [(SECOND, 5), (60 * SECOND, 0)] {
+async fn busy_and_idle_loops_delay_a_shutdown_only_once() {
+    for period in [SECOND, 60 * SECOND] {
         let tree = start(Supervisor::one_for_one("app")).await;
         let [aborted, ..] = [(); 4].map(|()| {
             tree.spawn("loop", move || async move {
@@ -206,7 +206,7 @@ async fn only_busy_loops_delay_a_shutdown_and_only_once() {
         aborted.abort();
         aborted.await;
         assert!(tree.shutdown().await.is_clean());
-        assert_eq!(begun.elapsed().as_secs(), delay);
+        assert_eq!(begun.elapsed().as_secs(), 5);
     }
 }
 

@@ -66,7 +66,9 @@ impl Actor for Member {
                 }
                 reply.send(());
             }
-            Msg::PingInTask(target) => cx.spawn(ping(target, self.results.clone())).await,
+            Msg::PingInTask(target) => {
+                cx.spawn(ping(target, self.results.clone())).await;
+            }
             Msg::PingAtStop(target) => self.pinged_at_stop = Some(target),
             Msg::Flood(target) => {
                 sleep(10 * MILLI).await;

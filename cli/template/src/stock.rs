@@ -24,8 +24,6 @@ pub fn child() -> Child {
     Child::keeping("stock", Amounts::from(amounts), Stock)
         // If the mailbox is full, the client gets a 503 immediately.
         .mailbox(Mailbox::bounded(1024).overflow(Overflow::Refuse))
-        // Queued messages are handled before the actor stops.
-        .drain(true)
 }
 
 #[treewarden::actor]

@@ -176,9 +176,11 @@ async fn serve(
     // compete with the new ones for ports and names.
     last_tree.ended().await;
 
-    // A child that keeps crashing gets a growing backoff, and does not affect its siblings.
+    // A child that keeps crashing gets a growing backoff, and does not affect its siblings. A child
+    // that drained could overlap with its successor on another node.
     let tree = Supervisor::dynamic(name)
         .intensity(u32::MAX, Duration::from_secs(1))
+        .without_default_drain()
         .launch_owned(cx.system())?;
     last_tree.set(&tree);
 

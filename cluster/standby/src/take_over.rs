@@ -397,7 +397,10 @@ pub(crate) async fn serve(
         store = replica.open_with(term.epoch, options) => store.map_err(Failure::from)?,
         () = cx.cancelled() => return Ok(()),
     };
-    let mut tree = TreeGuard::new(make(&store, term).launch_owned(cx.system())?);
+
+    // A deposed primary that drained would overlap with its successor.
+    let supervisor = make(&store, term).without_default_drain();
+    let mut tree = TreeGuard::new(supervisor.launch_owned(cx.system())?);
     cx.ready();
     let ended = tokio::select! {
         reason = tree.ended() => {

@@ -21,7 +21,6 @@ pub(super) fn partitions() -> PartitionSupervisor {
     PartitionSupervisor::new("carts", 4, |number| {
         Child::actor(number.to_string(), |_| async { Ok(Carts::default()) })
             .mailbox(Mailbox::bounded(1024).overflow(Overflow::Refuse))
-            .drain(true)
     })
     .with(|supervisor| supervisor.intensity(20, Duration::from_secs(10)))
 }

@@ -75,7 +75,6 @@ pub(super) fn child() -> Child {
         // The actor replies in microseconds, so a longer wait means overload. The least critical
         // requests are shed first.
         .mailbox(Mailbox::bounded(1024).shed(Shedding::adaptive()))
-        .drain(true)
 }
 
 impl Stock {

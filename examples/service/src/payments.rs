@@ -36,7 +36,7 @@ pub(super) fn child(system: &System, bank: &Arc<Bank>) -> Result<Child, Failure>
     let calls = DependencyConfig::new(ANSWER_TIME_MAX).breaker(breaker);
     let calls = calls.build()?;
     protection::register(system, "bank", calls.breaker());
-    Ok(Child::keeping("payments", (bank.clone(), calls), Payments).drain(true))
+    Ok(Child::keeping("payments", (bank.clone(), calls), Payments))
 }
 
 #[treewarden::actor]

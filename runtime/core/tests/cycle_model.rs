@@ -69,7 +69,7 @@ impl Peer {
             }
             2 => {
                 cx.spawn(async move { target.tell(token(None, None)).await.unwrap() })
-                    .await
+                    .await;
             }
             3 => {
                 let router = Router::new(Routing::RoundRobin);

@@ -304,14 +304,14 @@ fn whole_context(deadline: Instant) -> MessageContext {
 }
 
 #[tokio::test(start_paused = true)]
-async fn asks_made_in_a_handler_inherit_all_of_its_context() {
+async fn asks_made_in_a_handler_inherit_its_context_without_the_deadline() {
     let first = chain(&system());
     let deadline = Instant::now() + Duration::from_secs(10);
     type Question = fn(Reply<Option<MessageContext>>) -> HopMsg;
     for question in [HopMsg::Plain as Question, HopMsg::AfterAWait] {
         let asking = first.ask(question).context(whole_context(deadline));
         let arrived = soon(asking).await.unwrap().expect("it has a context");
-        assert_eq!(arrived.deadline(), Some(deadline));
+        assert!(arrived.deadline() > Some(deadline));
         assert_eq!(arrived.criticality(), Criticality::Critical);
         assert_eq!(arrived.attempt(), 2);
         assert_eq!(arrived.request_id(), NonZeroU64::new(7));
@@ -322,25 +322,18 @@ async fn asks_made_in_a_handler_inherit_all_of_its_context() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_earlier_deadline_holds_and_an_empty_context_inherits_nothing() {
+async fn ask_in_a_handler_keeps_its_timeout_and_can_inherit_nothing() {
     let first = chain(&system());
     let now = Instant::now();
     let deadline = now + Duration::from_secs(10);
-    let arrived_deadline =
-        async |question: fn(Duration, Reply<Option<MessageContext>>) -> HopMsg, timeout_s| {
-            let timeout = Duration::from_secs(timeout_s);
-            let asking = first
-                .ask(|reply| question(timeout, reply))
-                .context(whole_context(deadline));
-            let arrived = soon(asking).await.unwrap();
-            arrived.and_then(|context| context.deadline())
-        };
-    let sooner = now + Duration::from_secs(3);
-    assert_eq!(arrived_deadline(HopMsg::WithTimeout, 3).await, Some(sooner));
-    assert_eq!(
-        arrived_deadline(HopMsg::WithTimeout, 30).await,
-        Some(deadline)
-    );
+    let last = first.system().spawn(Hop { next: None });
+    let middle = first.system().spawn(Hop { next: Some(last) });
+    for timeout in [3, 30].map(Duration::from_secs) {
+        let asking = middle.ask(|reply| HopMsg::WithTimeout(timeout, reply));
+        let arrived = soon(asking.context(whole_context(deadline))).await.unwrap();
+        assert_eq!(arrived.unwrap().deadline(), Some(now + timeout));
+    }
+
     let detached = soon(first.ask(HopMsg::Detached).context(whole_context(deadline))).await;
     assert_eq!(detached.unwrap().unwrap().deadline(), None);
     let by_a_task = soon(first.ask(HopMsg::ByATask).context(whole_context(deadline))).await;
@@ -348,26 +341,44 @@ async fn the_earlier_deadline_holds_and_an_empty_context_inherits_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_in_a_handler_gives_up_at_the_inherited_deadline() {
-    let system = system();
-    let (busy, _, _release) = suspended(&system, Mailbox::default()).await;
-    struct Front(ActorRef<Msg>);
+async fn ask_in_a_handler_gets_the_deadline_only_on_request() {
+    struct Front {
+        target: ActorRef<Msg>,
+        passes_deadline: bool,
+    }
     impl Actor for Front {
         type Msg = Reply<Result<u64, AskError>>;
         type Error = Failure;
-        async fn handle(&mut self, reply: Self::Msg, _: &mut Context<Self>) -> Result<(), Failure> {
-            reply.send(self.0.ask(Msg::Total).await);
+        async fn handle(
+            &mut self,
+            reply: Self::Msg,
+            cx: &mut Context<Self>,
+        ) -> Result<(), Failure> {
+            let mut ask = self.target.ask(Msg::Total);
+            if self.passes_deadline {
+                ask = ask.context(cx.message().cloned().unwrap_or_default());
+            }
+            reply.send(ask.await);
             Ok(())
         }
     }
-    let front = system.spawn(Front(busy));
-    let begin = Instant::now();
-    let context = MessageContext::new().with_deadline(begin + Duration::from_millis(500));
-    let (answered, answer) = tokio::sync::oneshot::channel();
-    let reply = Reply::from_fn(|answer| answered.send(answer).expect("it is awaited"));
-    front.tell_with(reply, context).await.unwrap();
-    assert_eq!(answer.await.unwrap(), Ok(Err(AskError::Timeout)));
-    assert_eq!(begin.elapsed(), Duration::from_millis(500));
+
+    let timeout = Duration::from_millis(500);
+    for (passes_deadline, waited) in [(true, timeout), (false, Duration::from_secs(600))] {
+        let system = system();
+        let (target, _, _release) = suspended(&system, Mailbox::default()).await;
+        let front = system.spawn(Front {
+            target,
+            passes_deadline,
+        });
+        let begin = Instant::now();
+        let context = MessageContext::new().with_deadline(begin + timeout);
+        let (answered, answer) = tokio::sync::oneshot::channel();
+        let reply = Reply::from_fn(|answer| answered.send(answer).expect("it is awaited"));
+        front.tell_with(reply, context).await.unwrap();
+        assert_eq!(answer.await.unwrap(), Ok(Err(AskError::Timeout)));
+        assert_eq!(begin.elapsed(), waited);
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -48,7 +48,9 @@ impl Actor for Witness {
             }
             Job::Chain(0, done) => done.send(spans()).unwrap(),
             Job::Chain(left, done) => cx.myself().try_tell(Job::Chain(left - 1, done))?,
-            Job::Pipe(reply) => cx.pipe(async {}, |()| Job::Spans(reply)).await,
+            Job::Pipe(reply) => {
+                cx.pipe(async {}, |()| Job::Spans(reply)).await;
+            }
             Job::Panic(_) => panic!("told to"),
         }
         Ok(())

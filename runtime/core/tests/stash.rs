@@ -232,25 +232,17 @@ async fn a_full_stash_hands_the_message_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn stash_is_discarded_on_restart_unless_configured() {
-    for (stash, dead, expected) in [
-        (Stash::default(), 2, "note 3"),
-        (
-            Stash::default().kept_across_restarts(),
-            0,
-            "note 1, note 2, note 3",
-        ),
-    ] {
-        let mut scene = Scene::new(stash).await;
-        scene.tell([Msg::Note(1), Msg::Note(2), Msg::Fail]).await;
-        scene.restart().await;
-        settle().await;
-        assert_eq!(scene.log(), "", "it is not open");
-        scene.tell([Msg::Note(3), Msg::Open]).await;
-        assert_eq!(scene.log(), expected);
-        let dead_letters = scene.system.dead_letters();
-        assert_eq!(dead_letters.count(DeadLetterReason::Stashed), dead);
-    }
+async fn stash_survives_a_restart() {
+    let mut scene = Scene::new(Stash::default()).await;
+    scene.tell([Msg::Note(1), Msg::Note(2), Msg::Fail]).await;
+    scene.restart().await;
+    settle().await;
+    assert_eq!(scene.log(), "", "it is not open");
+
+    scene.tell([Msg::Note(3), Msg::Open]).await;
+    assert_eq!(scene.log(), "note 1, note 2, note 3");
+    let dead_letters = scene.system.dead_letters();
+    assert_eq!(dead_letters.count(DeadLetterReason::Stashed), 0);
 }
 
 #[tokio::test(start_paused = true)]
@@ -268,6 +260,7 @@ async fn stashed_ask_is_answered_later_or_fails() {
     let second = ask(2);
     settle().await;
     scene.tell([Msg::Fail]).await;
+    scene.host.discard_queue(DeadLetterReason::Stopped);
     assert_eq!(second.await.unwrap(), Err(AskError::CrashedWhileHandling));
     scene.restart().await;
     // A deadline keeps running while the message is stashed.
@@ -302,6 +295,8 @@ async fn receipt_fires_after_the_stashed_message_is_handled() {
 async fn stop_discards_the_stash_and_drain_handles_unstashed_messages() {
     let scene = Scene::new(Stash::default()).await;
     scene.tell([Msg::Note(1), Msg::Note(2), Msg::Stop]).await;
+    scene.host.mark(AddressState::Stopped);
+    settle().await;
     let dead_letters = scene.system.dead_letters();
     assert_eq!(dead_letters.count(DeadLetterReason::Stashed), 2);
     let scene = Scene::new(Stash::default()).await;
@@ -312,8 +307,8 @@ async fn stop_discards_the_stash_and_drain_handles_unstashed_messages() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn group_restart_and_retirement_discard_a_kept_stash() {
-    let mut scene = Scene::new(Stash::default().kept_across_restarts()).await;
+async fn discarded_queue_and_retirement_include_the_stash() {
+    let mut scene = Scene::new(Stash::default()).await;
     scene.tell([Msg::Note(1), Msg::Fail]).await;
     assert!(matches!(
         scene.lives.recv().await,
@@ -323,7 +318,7 @@ async fn group_restart_and_retirement_discard_a_kept_stash() {
     scene.host.discard_queue(DeadLetterReason::GroupRestart);
     scene.start().await;
     let dead_letters = scene.system.dead_letters();
-    assert_eq!(dead_letters.count(DeadLetterReason::GroupRestart), 1);
+    assert_eq!(dead_letters.count(DeadLetterReason::Stashed), 1);
     scene.tell([Msg::Note(2), Msg::Stop]).await;
     assert!(matches!(
         scene.lives.recv().await,
@@ -331,7 +326,7 @@ async fn group_restart_and_retirement_discard_a_kept_stash() {
     ));
     scene.host.retire();
     settle().await;
-    assert_eq!(dead_letters.count(DeadLetterReason::Gone), 1);
+    assert_eq!(dead_letters.count(DeadLetterReason::Stashed), 2);
 }
 
 #[tokio::test(start_paused = true)]

@@ -76,7 +76,9 @@ impl Actor for Worker {
     async fn handle(&mut self, msg: Msg, cx: &mut Context<Self>) -> Result<(), Failure> {
         match msg {
             Msg::Note(line) | Msg::Done(line) => note(&self.log, line),
-            Msg::Work(time, line) => cx.pipe(sleep(time), move |()| Msg::Done(line)).await,
+            Msg::Work(time, line) => {
+                cx.pipe(sleep(time), move |()| Msg::Done(line)).await;
+            }
             Msg::Block(time, line) => {
                 let work = move || std::thread::sleep(time);
                 cx.pipe_blocking(work, move |()| Msg::Done(line)).await;
@@ -94,7 +96,9 @@ impl Actor for Worker {
                 };
                 cx.spawn(work).await;
             }
-            Msg::Panic => cx.spawn(async { panic!("on purpose") }).await,
+            Msg::Panic => {
+                cx.spawn(async { panic!("on purpose") }).await;
+            }
             Msg::TryPanic => {
                 let work = async { panic!("on purpose") };
                 let message =
@@ -374,18 +378,18 @@ async fn try_pipe_turns_a_panic_into_a_message() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn task_inherits_the_context_and_its_result_drops_the_deadline() {
+async fn task_and_its_result_inherit_the_context_without_the_deadline() {
     let (worker, _) = worker(8);
     let context = MessageContext::new()
         .with_request_id(NonZeroU64::new(3).unwrap())
         .with_criticality(Criticality::Critical)
         .with_deadline(Instant::now() + SECOND);
     let [of_work, of_result] = worker.ask(Msg::Inherited).context(context).await.unwrap();
-    for (context, deadline) in [(of_work, Some(SECOND)), (of_result, None)] {
+    for context in [of_work, of_result] {
         let context = context.expect("there is one");
         assert_eq!(context.request_id(), NonZeroU64::new(3));
         assert_eq!(context.criticality(), Criticality::Critical);
-        assert_eq!(context.deadline().is_some(), deadline.is_some());
+        assert_eq!(context.deadline(), None);
     }
 }
 

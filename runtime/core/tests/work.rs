@@ -1242,7 +1242,7 @@ async fn with_earlier_item(place: Place) -> (WorkQueue<u64>, mpsc::Sender<()>) {
 
 #[tokio::test]
 async fn earlier_item_of_an_abandoned_worker_is_lost() {
-    for place in [Place::State, Place::TaskResult] {
+    for place in [Place::State, Place::TaskResult, Place::Stash] {
         let (queue, _release) = with_earlier_item(place).await;
         soon(queue.finished()).await;
         let counts = queue.counts();
@@ -1252,14 +1252,11 @@ async fn earlier_item_of_an_abandoned_worker_is_lost() {
 }
 
 #[tokio::test]
-async fn stash_and_tasks_of_an_abandoned_worker_return_their_items() {
-    for place in [Place::Stash, Place::Task] {
-        let (queue, _release) = with_earlier_item(place).await;
-        soon(queue.next()).await.expect("the item returns").done();
-        let counts = queue.counts();
-        let outcome = (counts.done, counts.crashed, counts.lost);
-        assert_eq!(outcome, (1, 0, 0), "{place:?}");
-    }
+async fn task_of_an_abandoned_worker_returns_its_item() {
+    let (queue, _release) = with_earlier_item(Place::Task).await;
+    soon(queue.next()).await.expect("the item returns").done();
+    let counts = queue.counts();
+    assert_eq!((counts.done, counts.crashed, counts.lost), (1, 0, 0));
 }
 
 #[tokio::test(start_paused = true)]

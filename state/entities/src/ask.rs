@@ -297,8 +297,10 @@ where
     fn begin(&mut self, question: F, guard: ReplyGuard) {
         // Only an ask without its own context inherits one. The earlier deadline applies.
         let context = self.context.take().or_else(MessageContext::inherited);
-        let of_context = context.as_ref().and_then(MessageContext::deadline);
-        let deadline = self.deadline.into_iter().chain(of_context).min();
+        let deadline = match &context {
+            Some(context) => context.deadline_of_ask(self.deadline),
+            None => self.deadline,
+        };
         // The deadline travels with the request, so that the host discards the request if it
         // expires in a queue.
         let context = match deadline {

@@ -295,8 +295,8 @@ impl<E: Entity> Kind<E> {
                 Some(budget) => host.handler_budget(budget),
                 None => host,
             };
-            // The host drains, because its entities may be waiting for each other's replies.
-            host.drain(true).shutdown(Shutdown::Timeout(shutdown))
+            // The host drains in every stop, because its entities may wait for each other's replies.
+            host.always_drain().shutdown(Shutdown::Timeout(shutdown))
         });
 
         // A host catches the failures of its entities, so this limits only the restarts of the

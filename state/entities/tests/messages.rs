@@ -113,7 +113,7 @@ async fn receipt_is_reported_only_after_the_message_is_handled() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_ask_in_a_handler_inherits_the_deadline_of_its_message() {
+async fn ask_in_a_handler_outlasts_the_deadline_of_its_message() {
     let puppets = puppets(|kind| kind).await;
     let _held = puppets.hold(2).await;
     let entities = puppets.entities.clone();
@@ -130,7 +130,7 @@ async fn an_ask_in_a_handler_inherits_the_deadline_of_its_message() {
         .await
         .unwrap();
     assert_eq!(answer.await.unwrap(), Ok(Err(AskError::Timeout)));
-    assert!((SECOND..2 * SECOND).contains(&began.elapsed()));
+    assert!((600 * SECOND..601 * SECOND).contains(&began.elapsed()));
 }
 
 #[tokio::test(start_paused = true)]

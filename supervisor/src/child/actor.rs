@@ -32,7 +32,7 @@ impl<M: Send + 'static> ActorKind<M> {
         F: FnMut(Init<M>) -> Fut + Send + 'static,
         Fut: Future<Output = Result<Option<A>, A::Error>> + Send + 'static,
     {
-        let drain = child.options.drain;
+        let drain = child.options.drains();
         let mut spec = HostSpec::new(child.path)
             .mailbox(child.options.mailbox)
             .dispatcher(child.options.dispatcher);
@@ -72,6 +72,12 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
         self.host.stop(self.drain);
     }
 
+    fn stop_before_restart(&mut self) {
+        // A drain would close the mailbox, which the next incarnation takes over.
+        let drain = false;
+        self.host.stop(drain);
+    }
+
     fn renew(&mut self) {
         self.host.renew();
     }
@@ -85,6 +91,14 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
         self.is_stopped = state == AddressState::Stopped;
     }
 
+    fn close_mailbox(&mut self) -> bool {
+        if self.is_stopped {
+            return false;
+        }
+        self.host.close();
+        self.host.has_messages()
+    }
+
     fn discard_queue(&mut self) {
         self.host.discard_queue(DeadLetterReason::GroupRestart);
     }
@@ -94,7 +108,7 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
     }
 
     fn may_have_work(&self) -> bool {
-        self.drain && self.host.queue_depth() > 0
+        self.host.has_messages()
     }
 
     fn retire(&mut self) {

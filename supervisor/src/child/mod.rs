@@ -307,8 +307,8 @@ impl Child {
     /// incarnation, the factory spawns the actor linked to the given cell, and returns the actor's
     /// cell.
     ///
-    /// The actor stops in ractor's usual way: after the current message or, with
-    /// [`drain`](Self::drain), after the queued messages. A kill takes effect at its next await. An
+    /// The actor stops in ractor's usual way: after the queued messages or, without
+    /// [`drain`](Self::drain), after the current one. A kill takes effect at its next await. An
     /// error or panic becomes a failure with ractor's message. As usual in ractor, the mailbox is
     /// unbounded and a restart invalidates the actor's reference, so the factory must distribute
     /// each new reference.

@@ -100,7 +100,7 @@ impl ChildKind for RactorKind {
     }
 
     fn stop(&mut self) {
-        self.stop_with(self.child.options.drain);
+        self.stop_with(self.child.options.drains());
     }
 
     fn renew(&mut self) {

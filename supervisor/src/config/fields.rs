@@ -85,10 +85,13 @@ pub(super) static OF_SUPERVISOR: [Field<Supervisor>; 4] = [
     Field {
         name: "restarts",
         bounds: Bounds::Count(0..=1_000_000),
-        none: "",
+        none: "one for each child",
         is_there: |_| true,
-        get: |supervisor| Some(Setting::Count(supervisor.flags.intensity.limit.into())),
+        get: |Supervisor { flags, .. }| {
+            (!flags.intensity_grows).then_some(Setting::Count(flags.intensity.limit.into()))
+        },
         set: |supervisor, restarts| {
+            supervisor.flags.intensity_grows = false;
             supervisor.flags.intensity.limit = u32::try_from(restarts.count()).unwrap_or(u32::MAX);
         },
     },

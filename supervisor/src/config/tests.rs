@@ -481,7 +481,7 @@ tries = 7                                # SHOP__BANK__TRIES
 # restart_delay: none
 # restart_delay_max: the same as restart_delay
 workers = 3                              # line 3
-# restarts = 1
+# restarts: one for each child
 # within = "5s"
 # children_max: no limit
 
@@ -497,7 +497,7 @@ mailbox = 5                              # SHOP__TREE__SHOP__PAYMENTS__ANY__MAIL
 # start_timeout: no limit
 # restart_delay: none
 # restart_delay_max: the same as restart_delay
-# restarts = 1
+# restarts: one for each child
 # within = "5s"
 # children_max: no limit
 

@@ -91,6 +91,8 @@ pub(crate) struct SupervisorCell {
     pub(crate) runtime: Handle,
     /// The dispatcher of the children that have none of their own.
     pub(crate) dispatcher: Dispatcher,
+    /// Whether the actors without a `drain` setting handle their queues in a final stop.
+    pub(crate) drains_by_default: bool,
     /// The runtime of `dispatcher`, on which the one-shot futures run.
     pub(crate) work_runtime: Handle,
     pub(crate) core: FairMutex<Core>,
@@ -191,6 +193,8 @@ impl SupervisorCell {
             Some(above) => above.incomplete.clone(),
             None => Incomplete::new(),
         };
+        let drains_by_default = supervisor.drains_by_default
+            && above.upgrade().is_none_or(|above| above.drains_by_default);
         let cell = Arc::new_cyclic(|myself| SupervisorCell {
             path,
             system,
@@ -198,6 +202,7 @@ impl SupervisorCell {
             incomplete,
             runtime: Handle::current(),
             dispatcher,
+            drains_by_default,
             work_runtime,
             core: FairMutex::new(Core::new(Machine::new(supervisor.flags.clone(), seed))),
             inbox: Inbox::default(),
@@ -450,14 +455,13 @@ impl SupervisorCell {
 
     /// Records that the program has begun to shut this supervisor down.
     pub(crate) fn begin_grace_period(&self) {
-        let new = || Arc::new(GracePeriod::new());
-        self.grace.locked().get_or_insert_with(new);
+        self.grace.locked().get_or_insert_default();
     }
 
     /// Gives the shutdown that follows a plan a whole grace period, which a step may have used up.
     pub(crate) fn renew_grace_period(&self) {
         if let Some(period) = &mut *self.grace.locked() {
-            *period = Arc::new(period.renewed());
+            *period = Arc::default();
         }
     }
 

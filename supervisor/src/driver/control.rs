@@ -20,7 +20,7 @@ pub(crate) enum Wait {
     /// It runs until it returns, or until the supervisor kills it at its deadline.
     UntilKilled,
     /// It has no shutdown setting; see [`grace`](crate::spawn).
-    IfRecentlyWoken,
+    ForGracePeriod,
 }
 
 /// The requests of a child's handle.

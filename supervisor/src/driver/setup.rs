@@ -122,7 +122,11 @@ impl SupervisorCell {
             from += SLICE;
             let is_enough = flags.strategy == Strategy::Dynamic && !seen.is_empty();
             if is_enough || core.machine.slot_count() <= from {
-                return (flags.clone(), seen);
+                let flags = Flags {
+                    intensity: core.machine.intensity(),
+                    ..flags.clone()
+                };
+                return (flags, seen);
             }
         }
     }

@@ -165,8 +165,9 @@ pub struct ShutdownReport {
     /// that should have completed is also in [`stalled`](Self::stalled) or
     /// [`unfinished`](Self::unfinished). The others do not make the report unclean.
     pub dropped: Vec<Arc<str>>,
-    /// The children that did not get their shutdown time, so that their work may be lost. Each was
-    /// waiting for its restart, was not started, or was dropped because of a failure or a kill.
+    /// The children whose accepted work may be lost, apart from the stalled ones. Each left messages
+    /// in its mailbox or its stash, was waiting for its restart, was not started, or was dropped
+    /// because of a failure or a kill.
     pub unfinished: Vec<Arc<str>>,
     /// Whether the supervisor itself gave up. With `Escalation::Shutdown`, `reason` is orderly.
     pub(crate) has_given_up: bool,
@@ -214,8 +215,8 @@ impl ShutdownReport {
         }
     }
 
-    /// Returns whether all children got their time, and stopped within it and with the expected
-    /// reason. Whether the tree was asked to stop is in [`reason`](Self::reason).
+    /// Returns whether all children finished their accepted work, and stopped in time and with the
+    /// expected reason. Whether the tree was asked to stop is in [`reason`](Self::reason).
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.stalled.is_empty() && self.ended_badly.is_empty() && self.unfinished.is_empty()
@@ -290,17 +291,12 @@ impl fmt::Display for ShutdownReport {
         }
         namesakes.summarize(f, "restarted too often")?;
 
-        // An unfinished child was either dropped or waiting for its restart. Only the former is
-        // also in `dropped`.
         let dropped: HashSet<_> = self.dropped.iter().collect();
         for path in self.unfinished.iter().filter(|path| namesakes.admit(path)) {
             if dropped.contains(path) {
                 write!(f, "\n{path} was dropped without its shutdown time")?;
             } else {
-                write!(
-                    f,
-                    "\n{path} was waiting for its restart, and did not finish its work"
-                )?;
+                write!(f, "\n{path} did not finish its work")?;
             }
         }
         namesakes.summarize(f, "did not finish")?;

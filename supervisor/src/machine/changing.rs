@@ -79,7 +79,6 @@ impl<H, R: Reason> Machine<H, R> {
         for key in all {
             self.children.set_specified(key, false);
         }
-        self.restart_log.set_intensity(flags.intensity);
         self.flags = flags;
         for spec in specs {
             match self.children.by_id(&spec.id) {

@@ -140,9 +140,6 @@ impl<H, R: Reason> Machine<H, R> {
         }
 
         self.command_drain(DrainCommand::StopWork);
-        if self.drain.has_had_intake && self.stops_together() {
-            self.longest_timeout = self.longest_timeout_of_children();
-        }
         for key in self.intake_after(None) {
             self.stop_intake(key, now);
         }
@@ -283,24 +280,9 @@ impl<H, R: Reason> Machine<H, R> {
         let spec = &self.children.get(key)?.spec;
         match spec.shutdown {
             Shutdown::BrutalKill => self.flags.hung_after,
-            Shutdown::Timeout(own) if self.stops_together() => {
-                spec.timeout_together(self.longest_timeout.max(own))
-            }
             Shutdown::Timeout(own) => Some(own),
             Shutdown::Infinity => None,
         }
-    }
-
-    fn longest_timeout_of_children(&self) -> Duration {
-        let mut longest = Duration::ZERO;
-        for (_, child) in self.children.iter_in_start_order() {
-            if let Shutdown::Timeout(timeout) = child.spec.shutdown
-                && child.status().is_live()
-            {
-                longest = longest.max(timeout);
-            }
-        }
-        longest
     }
 
     /// Kills intake that has exceeded its time. If it hangs even then, step 3 deals with it.

@@ -30,7 +30,7 @@ impl Crashes {
         intensity: Intensity,
         backoff: Option<&Backoff>,
     ) -> Option<Crashes> {
-        let mut log = RestartLog::new(intensity);
+        let mut log = RestartLog::default();
         let mut now = Duration::ZERO;
 
         // If each series counts as a healthy run, every failure is the first in a row.
@@ -44,7 +44,7 @@ impl Crashes {
             };
             let most_in_a_row = backoff.and_then(|backoff| backoff.max_consecutive);
             let for_long = backoff.and_then(|backoff| backoff.give_up_after);
-            let gives_up = !log.admits(now)
+            let gives_up = !log.admits(intensity, now)
                 || most_in_a_row.is_some_and(|most| in_a_row > most)
                 || for_long.is_some_and(|longest| failing_for >= longest);
             if gives_up {

@@ -31,8 +31,7 @@ pub struct Extras {
     pub recycle: Option<Recycle>,
     /// Whether the child is a spawned future.
     pub is_spawned: bool,
-    /// Whether the child's shutdown timeout also applies when children are stopped together.
-    /// Otherwise it has the longest timeout among them.
+    /// Whether the child is a spawned future whose shutdown the program has set.
     pub has_own_deadline: bool,
     /// Whether the child is a spawned future without a token, which a stop command does not reach.
     pub ignores_stop: bool,
@@ -82,16 +81,6 @@ impl ChildSpec {
     pub(crate) fn has_own_deadline(&self) -> bool {
         let extras = self.extras.as_ref();
         extras.is_some_and(|extras| extras.has_own_deadline)
-    }
-
-    /// Returns the child's timeout when children are stopped together, or `None` if it has none.
-    /// `longest` is the longest of their timeouts.
-    pub(super) fn timeout_together(&self, longest: Duration) -> Option<Duration> {
-        match self.shutdown {
-            Shutdown::Infinity => None,
-            Shutdown::Timeout(own) if self.has_own_deadline() => Some(own),
-            Shutdown::Timeout(_) | Shutdown::BrutalKill => Some(longest),
-        }
     }
 
     pub(crate) fn leaves(&self) -> bool {

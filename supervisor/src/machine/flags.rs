@@ -26,6 +26,8 @@ pub struct Flags {
     pub strategy: Strategy,
     /// How many restarts are tolerated in how much time.
     pub intensity: Intensity,
+    /// Whether the limit of the intensity is multiplied by the number of children.
+    pub intensity_grows: bool,
     /// Whether the end of significant children ends the supervisor.
     pub auto_shutdown: AutoShutdown,
     /// The exit reason of the supervisor when it gives up.
@@ -50,5 +52,15 @@ impl Flags {
             strategy,
             ..Flags::default()
         }
+    }
+
+    /// Returns the intensity of a supervisor that has this many children.
+    pub(crate) fn intensity_with(&self, children: usize) -> Intensity {
+        let mut intensity = self.intensity;
+        if self.intensity_grows {
+            let children = u32::try_from(children).unwrap_or(u32::MAX);
+            intensity.limit = intensity.limit.saturating_mul(children.max(1));
+        }
+        intensity
     }
 }

@@ -48,31 +48,16 @@ impl Default for Intensity {
 
 /// The log of restarts. It holds at most `limit + 1` entries, for the highest limit that it has
 /// had.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct RestartLog {
-    intensity: Intensity,
     restarts_oldest_first: VecDeque<Duration>,
 }
 
 impl RestartLog {
-    pub(crate) fn new(intensity: Intensity) -> Self {
-        RestartLog {
-            intensity,
-            restarts_oldest_first: VecDeque::new(),
-        }
-    }
-
-    /// Replaces the limit. From the next restart, the new limit also applies to the logged
-    /// restarts.
-    pub(crate) fn set_intensity(&mut self, intensity: Intensity) {
-        self.intensity = intensity;
-    }
-
-    /// Logs a restart at `now`. Returns `false` if it exceeds the limit.
-    pub(crate) fn admits(&mut self, now: Duration) -> bool {
-        let Intensity { limit, period, .. } = self.intensity;
-        let now = self.measured(now);
-        let period = self.measured(period);
+    /// Logs a restart at `now`. Returns `false` if the log then exceeds `intensity`.
+    pub(crate) fn admits(&mut self, intensity: Intensity, now: Duration) -> bool {
+        let now = intensity.resolution.measure(now);
+        let period = intensity.resolution.measure(intensity.period);
         // No entry can expire until a whole period has passed since the epoch.
         if let Some(oldest_kept) = now.checked_sub(period) {
             let is_old = |at: &Duration| *at < oldest_kept;
@@ -81,11 +66,13 @@ impl RestartLog {
             }
         }
         self.restarts_oldest_first.push_back(now);
-        self.restarts_oldest_first.len() <= limit as usize
+        self.restarts_oldest_first.len() <= intensity.limit as usize
     }
+}
 
-    fn measured(&self, time: Duration) -> Duration {
-        match self.intensity.resolution {
+impl Resolution {
+    fn measure(self, time: Duration) -> Duration {
+        match self {
             Resolution::Exact => time,
             Resolution::WholeSeconds => Duration::from_secs(time.as_secs()),
         }
@@ -99,14 +86,15 @@ mod tests {
     /// Asserts, for each restart time in milliseconds, whether the restart is admitted.
     fn check(limit: u32, period_ms: u64, resolution: Resolution, cases: &[(u64, bool)]) {
         let period = Duration::from_millis(period_ms);
-        let mut log = RestartLog::new(Intensity {
+        let intensity = Intensity {
             limit,
             period,
             resolution,
-        });
+        };
+        let mut log = RestartLog::default();
         for (at_ms, admitted) in cases {
             assert_eq!(
-                log.admits(Duration::from_millis(*at_ms)),
+                log.admits(intensity, Duration::from_millis(*at_ms)),
                 *admitted,
                 "at {at_ms} ms"
             );

@@ -8,7 +8,8 @@
 //! - **Waiting is free.** A failure while a dependency was unavailable counts toward neither the
 //!   intensity nor the backoff, and neither does the restart after the wait. Ten children that
 //!   waited for one dependency can therefore restart together.
-//! - If all dependencies are available, the failure is treated like any other.
+//! - If all dependencies are available, the failure is treated like any other. They are checked
+//!   again after its backoff, because one may have failed in the meantime.
 //! - A running child is not stopped when a dependency becomes unavailable. A first start does not
 //!   wait, so a tree that cannot start returns an error.
 //! - The machine knows the status of siblings. It asks the driver to run [probes](Need::probe)
@@ -47,12 +48,20 @@ pub(crate) struct Pause {
 /// The event that a pause waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Until {
-    /// The end of a backoff, after which the child starts.
+    /// The end of a backoff.
     Start,
     /// The next check of the child's dependencies.
     Look,
     /// The driver's response to a check.
-    Answer,
+    Answer(Check),
+}
+
+/// The point of a restart at which the dependencies are checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Check {
+    /// The failure does not count toward any limit yet.
+    BeforeBackoff,
+    AfterBackoff,
 }
 
 impl ChildSpec {
@@ -78,30 +87,49 @@ impl<H, R: Reason> Machine<H, R> {
     /// Restarts a child now, or once its dependencies are available.
     pub(super) fn restart_when_possible(&mut self, key: ChildKey, now: Duration) {
         match self.children.get(key) {
-            Some(child) if !child.spec.needs().is_empty() => self.look(key, None, now),
+            Some(child) if !child.spec.needs().is_empty() => {
+                self.look(key, None, Check::BeforeBackoff, now)
+            }
             _ => self.restart_or_give_up(key, now),
         }
     }
 
+    /// Continues the restart of a child whose pause has expired.
+    pub(super) fn end_pause(&mut self, key: ChildKey, pause: Pause, now: Duration) {
+        let check = match pause.until {
+            Until::Start => Check::AfterBackoff,
+            Until::Look => Check::BeforeBackoff,
+            // The probe has not responded, so the same check is repeated.
+            Until::Answer(check) => check,
+        };
+        self.look(key, pause.waits_for, check, now);
+    }
+
     /// Checks a child's dependencies. `waited_for` is the one that was last unavailable.
-    pub(super) fn look(&mut self, key: ChildKey, waited_for: Option<Arc<str>>, now: Duration) {
+    pub(super) fn look(
+        &mut self,
+        key: ChildKey,
+        waited_for: Option<Arc<str>>,
+        check: Check,
+        now: Duration,
+    ) {
         let Some(child) = self.visit(key) else { return };
         let generation = child.generation;
         let Some(extras) = child.spec.extras.clone() else {
-            return self.go_on(key, waited_for, now);
+            return self.go_on(key, waited_for, check, now);
         };
         let is_away = |need: &&Need| need.is_sibling() && self.is_away(need.name(), key);
         if let Some(need) = extras.needs.iter().find(is_away) {
             return self.wait_for(key, need.name().clone(), waited_for, now);
         }
         if extras.needs.iter().all(Need::is_sibling) {
-            return self.go_on(key, waited_for, now);
+            return self.go_on(key, waited_for, check, now);
         }
         self.pause(
             key,
             now.saturating_add(ANSWER_TIME_MAX),
             waited_for,
-            Until::Answer,
+            Until::Answer(check),
         );
         let child = key;
         self.command(Command::Look { child, generation });
@@ -122,15 +150,17 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key).filter(|c| c.generation == generation) else {
             return;
         };
-        let is_asked = |pause: &mut Box<Pause>| pause.until == Until::Answer;
-        let Some(pause) = child.pause.take_if(is_asked) else {
+        let Some(Until::Answer(check)) = child.pause.as_ref().map(|pause| pause.until) else {
+            return;
+        };
+        let Some(pause) = child.pause.take() else {
             return;
         };
         let timer = pause.timer;
         self.command(Command::CancelTimer { timer });
         match missing {
             Some(missing) => self.wait_for(key, missing, pause.waits_for, now),
-            None => self.go_on(key, pause.waits_for, now),
+            None => self.go_on(key, pause.waits_for, check, now),
         }
     }
 
@@ -175,8 +205,9 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Continues with the restart, because all dependencies are available.
-    fn go_on(&mut self, key: ChildKey, waited_for: Option<Arc<str>>, now: Duration) {
+    fn go_on(&mut self, key: ChildKey, waited_for: Option<Arc<str>>, check: Check, now: Duration) {
         match waited_for {
+            None if check == Check::AfterBackoff => self.attempt_restart(key, now),
             None => self.restart_or_give_up(key, now),
             Some(need) => {
                 let id = self.id_of(key);

@@ -17,12 +17,20 @@
 
 use std::time::Duration;
 
+use super::children::Child;
 use super::draining::DrainCommand;
 use super::supervisor::Activity;
 use super::{
     ChildKey, ChildRole, Command, Escalation, ExitCause, ExitClass, Machine, Mark, Reason, Restart,
     RestartDecision, Status, Strategy,
 };
+
+impl<H, R> Child<H, R> {
+    /// Returns whether another incarnation follows the stop that has been commanded.
+    pub(crate) fn restarts_after_stop(&self) -> bool {
+        self.told_restart == Restart::Permanent
+    }
+}
 
 impl<H, R: Reason> Machine<H, R> {
     /// Sets the restart type that applies when this supervisor exits. A root is never restarted, so

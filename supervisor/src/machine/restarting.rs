@@ -77,7 +77,8 @@ impl<H, R: Reason> Machine<H, R> {
     pub(super) fn restart_or_give_up(&mut self, key: ChildKey, now: Duration) {
         // `admits` also counts this restart. A child that stands alone skips the call, so it does
         // not use up the intensity of its siblings.
-        let within_intensity = self.stands_alone(key) || self.restart_log.admits(now);
+        let intensity = self.intensity();
+        let within_intensity = self.stands_alone(key) || self.restart_log.admits(intensity, now);
         let random = self.random.next_u64();
         let Some(child) = self.visit(key) else { return };
         let failures_in_a_row = child.failures_in_a_row();
@@ -88,7 +89,7 @@ impl<H, R: Reason> Machine<H, R> {
 
         // The intensity is shared by all children. The other two limits are the child's own.
         if !within_intensity {
-            let Intensity { limit, period, .. } = self.flags.intensity;
+            let Intensity { limit, period, .. } = intensity;
             let restarts = limit;
             return self.give_up(key, Exceeded::Intensity { restarts, period }, now);
         }
@@ -122,6 +123,11 @@ impl<H, R: Reason> Machine<H, R> {
             // Stop the whole group during the delay, so that it never runs partially.
             self.stop_group(key, AfterGroupStop::Wait, now);
         }
+    }
+
+    /// Returns the intensity that applies to the current children.
+    pub(crate) fn intensity(&self) -> Intensity {
+        self.flags.intensity_with(self.children.len())
     }
 
     /// Makes one attempt to restart the child and the siblings that the strategy selects.

@@ -70,7 +70,7 @@ impl ChildSpec {
             start_timeout: None,
             backoff: None,
             queue_on_own_restart: QueueFate::Keep,
-            queue_on_group_restart: QueueFate::DeadLetters,
+            queue_on_group_restart: QueueFate::Keep,
             extras: None,
         }
     }

@@ -11,7 +11,7 @@ use super::command::TimerSubject;
 use super::draining::{Drain, DrainCommand};
 use super::holding::Holds;
 use super::intensity::RestartLog;
-use super::needs::{Pause, Until};
+use super::needs::Pause;
 use super::out_of_turn::StartsOutOfTurn;
 use super::renewal::Renewals;
 use super::together::Together;
@@ -36,8 +36,6 @@ pub struct Machine<H, R> {
     pub(super) random: Random,
     /// The deadline of the activity, if it has one.
     pub(super) deadline: Option<Deadline>,
-    /// The longest timeout of the children that are being stopped together.
-    pub(super) longest_timeout: Duration,
     /// Removed children whose `Remove` command has not been polled yet. They remain accessible
     /// until then. Commands are polled in order of removal, so a lookup finds its child at the
     /// front.
@@ -221,13 +219,12 @@ impl<H, R: Reason> Machine<H, R> {
         let first_serial = Random::new(seed).next_u64() as u32;
         Machine {
             children: Children::new(flags.strategy != Strategy::Dynamic, first_serial),
-            restart_log: RestartLog::new(flags.intensity),
+            restart_log: RestartLog::default(),
             own_restart: Restart::Permanent,
             is_first_run: true,
             activity: Activity::NotBegun,
             random: Random::new(seed),
             deadline: None,
-            longest_timeout: Duration::ZERO,
             removed: VecDeque::new(),
             renewals: Renewals::default(),
             starts_out_of_turn: StartsOutOfTurn::new(),
@@ -459,13 +456,12 @@ impl<H, R: Reason> Machine<H, R> {
             }
         }
         self.children.reorder(keep);
-        self.restart_log = RestartLog::new(self.flags.intensity);
+        self.restart_log = RestartLog::default();
         self.activity = Activity::NotBegun;
         self.is_first_run = false;
         self.drain = Drain::new();
         self.starts_out_of_turn.clear();
         self.has_released_child = false;
-        self.longest_timeout = Duration::ZERO;
     }
 
     /// Handles an event that occurred at `now`. Poll the commands afterwards.
@@ -650,15 +646,8 @@ impl<H, R: Reason> Machine<H, R> {
                 Message::BackoffOver { child, timer } => {
                     let is_over = |pause: &mut Box<Pause>| pause.timer == timer;
                     let pause = self.visit(child).map(|child| child.pause.take_if(is_over));
-                    match pause.flatten().map(|pause| *pause) {
-                        None => {}
-                        Some(Pause {
-                            until: Until::Start,
-                            ..
-                        }) => self.attempt_restart(child, now),
-                        // The child waits for a dependency or for an unanswered probe, so its
-                        // dependencies are checked again.
-                        Some(Pause { waits_for, .. }) => self.look(child, waits_for, now),
+                    if let Some(pause) = pause.flatten() {
+                        self.end_pause(child, *pause, now);
                     }
                 }
                 Message::LookAtAge { child, timer } => self.look_at_age(child, timer, now),

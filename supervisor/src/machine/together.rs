@@ -17,10 +17,8 @@ pub(super) struct Together {
     sweep: Option<Sweep>,
     /// The time from which a deadline counts if the sweep sets one.
     now: Duration,
-    /// The longest timeout of the children that have been stopped.
-    longest: Option<Duration>,
-    /// The children that will be killed, by their timeout and then in start order. Those with the
-    /// shared deadline have `Duration::MAX`. Children that have exited are skipped later.
+    /// The children that will be killed, by their timeout and then in start order. Children that
+    /// have exited are skipped later.
     by_timeout: BTreeMap<Duration, VecDeque<ChildKey>>,
 }
 
@@ -36,12 +34,9 @@ enum Sweep {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Stops all children, with the longest of their timeouts as the deadline. A child with its own
-    /// deadline is killed earlier.
+    /// Stops all children. Each is killed when its own timeout expires.
     pub(super) fn stop_together(&mut self, cause: ExitCause<R>, now: Duration) {
         self.begin_together(Sweep::Stop(self.children.first()), cause, now);
-        // Intake that has stopped already still counts for the shared deadline.
-        self.together.longest = Some(self.longest_timeout).filter(|longest| !longest.is_zero());
     }
 
     pub(super) fn kill_together(&mut self, now: Duration) {
@@ -128,16 +123,9 @@ impl<H, R: Reason> Machine<H, R> {
             return;
         };
 
-        let together = &mut self.together;
-        if let Shutdown::Timeout(after) = child.spec.shutdown {
-            together.longest = together.longest.max(Some(after));
-        }
-        if let Some(timeout) = child.spec.timeout_together(Duration::MAX) {
-            together
-                .by_timeout
-                .entry(timeout)
-                .or_default()
-                .push_back(key);
+        if let Shutdown::Timeout(timeout) = child.spec.shutdown {
+            let with_same_timeout = self.together.by_timeout.entry(timeout).or_default();
+            with_same_timeout.push_back(key);
         }
 
         // A child that is stopping already gets no second command.
@@ -178,14 +166,11 @@ impl<H, R: Reason> Machine<H, R> {
         if matches!(self.activity, Activity::StopTogether { left: 0, .. }) {
             return;
         }
-        let Some(longest) = self.together.longest else {
+        let Some(&shortest) = self.together.by_timeout.keys().next() else {
             // No child has a timeout, so each one was either killed or is awaited without a limit.
             return self.expect_end_of_killed(now);
         };
-        self.longest_timeout = longest;
-        let shortest = self.together.by_timeout.keys().next();
-        let first = shortest.map_or(longest, |shortest| longest.min(*shortest));
-        self.set_deadline(DeadlinePurpose::Stop, first, now);
+        self.set_deadline(DeadlinePurpose::Stop, shortest, now);
     }
 
     /// Kills the next child if it is overdue, or else sets its deadline. Returns the rest of the
@@ -195,7 +180,7 @@ impl<H, R: Reason> Machine<H, R> {
             self.expect_end_of_killed(now);
             return None;
         };
-        let timeout = self.longest_timeout.min(*earliest.key());
+        let timeout = *earliest.key();
         let Some(&key) = earliest.get().front() else {
             earliest.remove();
             return Some(Sweep::KillOverdue(deadline));

@@ -104,9 +104,8 @@ impl Pool {
     /// number, and the ID that it sets is ignored. Messages go to the least loaded worker, unless
     /// you set another [`routing`](Self::routing).
     ///
-    /// **All workers share one restart limit**, by default 1 in 5 s. A second crash of any worker
-    /// within that time stops them all. Set another [`intensity`](Supervisor::intensity) with
-    /// [`with`](Self::with).
+    /// All workers share one restart limit, by default as many restarts in 5 s as there are workers.
+    /// Set another [`intensity`](Supervisor::intensity) with [`with`](Self::with).
     pub fn new(
         id: impl Into<Arc<str>>,
         workers: usize,
@@ -119,8 +118,7 @@ impl Pool {
         }
     }
 
-    /// Changes settings of the supervisor, such as its intensity. The defaults are those of
-    /// [`Supervisor::one_for_one`].
+    /// Changes settings of the supervisor, such as its [`intensity`](Supervisor::intensity).
     pub fn with(mut self, settings: impl FnOnce(Supervisor) -> Supervisor) -> Self {
         self.plan = self.plan.with(settings);
         self

@@ -84,14 +84,13 @@ impl PartitionSupervisor {
         make: impl Fn(usize) -> Child + Send + Sync + 'static,
     ) -> Self {
         Self {
-            supervisor: Supervisor::one_for_one(id).stop_together(),
+            supervisor: Supervisor::one_for_one(id).of_independent_children(),
             partitions: partitions.max(1),
             make: Arc::new(make),
         }
     }
 
-    /// Changes settings of the supervisor, such as its intensity. The defaults are those of
-    /// [`Supervisor::one_for_one`].
+    /// Changes settings of the supervisor, such as its [`intensity`](Supervisor::intensity).
     pub fn with(mut self, settings: impl FnOnce(Supervisor) -> Supervisor) -> Self {
         self.supervisor = settings(self.supervisor);
         self
@@ -220,8 +219,7 @@ impl<M: Send + 'static> Partitions<M> {
     ///
     /// - **Growing**: the new partitions are started, and then receive their keys.
     /// - **Shrinking**: keys move to the remaining partitions. The last partitions are then stopped
-    ///   according to their specification. With [`Child::drain`] they handle their queued messages
-    ///   first. Otherwise those become dead letters.
+    ///   according to their specification. They handle their queued messages first.
     ///
     /// A restart of the supervisor itself uses the new number. A resize waits for the previous one.
     /// Dropping the future does not cancel it.

@@ -384,10 +384,8 @@ impl Spawned {
     /// # Default
     ///
     /// A future with the tree's token and a [one-shot](Tree::spawn_once) future have five seconds.
-    /// Under a dynamic supervisor, the former has the longest time among its siblings instead.
-    /// For any other future, the default is not exact, so always choose a setting. At the shutdown
-    /// of the tree, those that were woken in the last five seconds share one period of five
-    /// seconds, and the others are dropped at once. Each drop is logged as a warning.
+    /// All other futures share one period of five seconds at the shutdown of the tree. Those that
+    /// have not returned by then are dropped, with a warning.
     pub fn shutdown(self, shutdown: Shutdown) -> Self {
         match &self.0 {
             Handle::Restarted { control, tree, .. } => {

@@ -55,8 +55,8 @@ where
 /// The specification of a child: what to run, and how to supervise it.
 ///
 /// The defaults are those of OTP: the child is always restarted, without delay, and has five
-/// seconds to stop (a supervisor has no limit). Queued messages survive the child's own restart,
-/// and become dead letters if it is restarted because a sibling failed.
+/// seconds to stop (a supervisor has no limit). Unlike in OTP, queued messages survive a restart,
+/// and an actor handles them before a final stop.
 ///
 /// ```
 /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
@@ -246,7 +246,7 @@ impl Child {
     }
 
     /// Sets what happens to queued messages when this child is restarted because a sibling failed.
-    /// By default, they become dead letters.
+    /// By default, they are kept.
     pub fn queue_on_group_restart(mut self, fate: QueueFate) -> Self {
         self.spec.queue_on_group_restart = fate;
         self
@@ -272,12 +272,22 @@ impl Child {
         self
     }
 
-    /// Sets whether an actor that is asked to stop first handles its queued messages, while
-    /// rejecting new ones. The deadline of [`shutdown`](Self::shutdown) still applies. The default
-    /// is `false`.
+    /// Sets whether an actor handles its queued messages before a final stop, while it rejects new
+    /// ones. The deadline of [`shutdown`](Self::shutdown) still applies. The default is `true`.
+    ///
+    /// An actor that is stopped for a restart does not drain. Its mailbox stays open, and the next
+    /// incarnation handles it.
     pub fn drain(mut self, drain: bool) -> Self {
-        self.options.drain = drain;
+        self.options.drain = Some(drain);
         self
+    }
+
+    /// Makes an actor drain in every stop, even before a restart. It is for the host of guests that
+    /// would otherwise wait for each other's replies during its cleanup.
+    #[doc(hidden)]
+    pub fn always_drain(mut self) -> Self {
+        self.options.always_drains = true;
+        self.drain(true)
     }
 
     /// Sets how long an actor's handler may take, and what happens if it takes longer. Other kinds
@@ -346,7 +356,7 @@ impl Child {
         if options.budget.is_some() {
             warn("handler_budget", FOR_ACTORS);
         }
-        if options.drain && !options.has_foreign_mailbox {
+        if options.drains() && !options.has_foreign_mailbox {
             warn("drain", FOR_ACTORS);
         }
         if recycle.is_some_and(|recycle| recycle.messages.is_some()) && !options.is_custom {
@@ -359,7 +369,7 @@ impl Child {
             if self.spec.queue_on_own_restart != QueueFate::Keep {
                 warn("queue_on_own_restart", reason);
             }
-            if self.spec.queue_on_group_restart != QueueFate::DeadLetters {
+            if self.spec.queue_on_group_restart != QueueFate::Keep {
                 warn("queue_on_group_restart", reason);
             }
         }

@@ -47,10 +47,20 @@ pub(crate) struct ChildOptions {
     pub(crate) is_mailbox_set: bool,
     pub(crate) mailbox: Mailbox,
     pub(crate) dispatcher: Dispatcher,
-    pub(crate) drain: bool,
+    /// `None` until the program sets it, or the child is built with the default of its supervisor.
+    pub(crate) drain: Option<bool>,
+    /// Whether it also drains when it is stopped for a restart.
+    pub(crate) always_drains: bool,
     pub(crate) budget: Option<HandlerBudget>,
     /// The line at which the child was specified.
     pub(crate) specified_at: Option<&'static Location<'static>>,
+}
+
+impl ChildOptions {
+    /// Returns whether a final stop lets the child handle its queued messages first.
+    pub(crate) fn drains(&self) -> bool {
+        self.drain == Some(true)
+    }
 }
 
 impl ChildContext {
@@ -126,6 +136,12 @@ pub trait ChildKind: Send + 'static {
     /// the incarnation is starting.
     fn stop(&mut self);
 
+    /// Like [`stop`](Self::stop), if another incarnation follows that can take over queued work.
+    #[doc(hidden)]
+    fn stop_before_restart(&mut self) {
+        self.stop();
+    }
+
     /// Asks the incarnation to exit without a deadline, so that the next one can replace it.
     ///
     /// It should finish its current work, leave queued work to the next incarnation, and report
@@ -146,6 +162,12 @@ pub trait ChildKind: Send + 'static {
     /// [`AddressState::Stopped`]. Only kinds with an address need to implement it.
     fn mark(&mut self, state: AddressState) {
         let _ = state;
+    }
+
+    /// Refuses further messages, and returns whether accepted ones are left unhandled.
+    #[doc(hidden)]
+    fn close_mailbox(&mut self) -> bool {
+        false
     }
 
     /// Turns the queued messages into dead letters. Only kinds with a mailbox need to implement it.

@@ -40,6 +40,8 @@ pub struct Supervisor {
     pub(crate) children: Vec<Child>,
     /// The factory for more children, if the children are identical.
     pub(crate) equal: Option<Equal>,
+    /// If this is `false`, it also applies to all subtrees.
+    pub(crate) drains_by_default: bool,
     /// Overrides from the external configuration. Only a root has them.
     pub(crate) tune: Option<Arc<dyn Tune>>,
 }
@@ -51,6 +53,7 @@ impl Supervisor {
             flags: Flags::new(strategy),
             children: Vec::new(),
             equal: None,
+            drains_by_default: true,
             tune: None,
         }
     }
@@ -95,8 +98,8 @@ impl Supervisor {
     /// Creates a supervisor for children that are added and removed at run time, without unique IDs
     /// or an order (OTP: `simple_one_for_one`; Elixir: `DynamicSupervisor`).
     ///
-    /// Each child is restarted alone. At shutdown they are stopped concurrently, with the longest
-    /// of their timeouts as the deadline.
+    /// Each child is restarted alone. At shutdown they are stopped concurrently, and each has its
+    /// own shutdown time. The default [intensity](Self::intensity) grows with their number.
     ///
     /// # Examples
     ///
@@ -115,12 +118,17 @@ impl Supervisor {
     /// ```
     #[doc(alias = "simple_one_for_one", alias = "DynamicSupervisor")]
     pub fn dynamic(id: impl Into<Arc<str>>) -> Self {
-        Self::new(id, Strategy::Dynamic)
+        let mut supervisor = Self::new(id, Strategy::Dynamic);
+        supervisor.flags.intensity_grows = true;
+        supervisor
     }
 
     /// Allows this many restarts within `period`, counted over all children. The supervisor gives
-    /// up if another is needed. The default is 1 in 5 s, as in OTP. A child whose restarts are more
-    /// than `period / restarts` apart never exceeds the limit.
+    /// up if another is needed. A child whose restarts are more than `period / restarts` apart never
+    /// exceeds the limit.
+    ///
+    /// The default is 1 in 5 s, as in OTP. For a dynamic supervisor, a pool and partitions, it is as
+    /// many restarts in 5 s as there are children.
     ///
     /// # Examples
     ///
@@ -143,6 +151,7 @@ impl Supervisor {
     pub fn intensity(mut self, restarts: u32, period: Duration) -> Self {
         self.flags.intensity.limit = restarts;
         self.flags.intensity.period = period;
+        self.flags.intensity_grows = false;
         self
     }
 
@@ -201,9 +210,18 @@ impl Supervisor {
         self
     }
 
-    /// Makes a shutdown stop the children concurrently, with the longest of their timeouts as the
-    /// deadline. It is for identical children that do not depend on each other.
-    pub(crate) fn stop_together(mut self) -> Self {
+    /// Makes `false` the default of [`Child::drain`] in this tree. It is for work that another node
+    /// may already have taken over when it is stopped.
+    #[doc(hidden)]
+    pub fn without_default_drain(mut self) -> Self {
+        self.drains_by_default = false;
+        self
+    }
+
+    /// Declares that the children do not depend on each other. They then stop concurrently, and the
+    /// default intensity applies to each of them.
+    pub(crate) fn of_independent_children(mut self) -> Self {
+        self.flags.intensity_grows = true;
         self.flags.stop_together = true;
         self
     }

@@ -39,7 +39,7 @@ impl Pipeline {
     pub(super) fn supervisor(&self, random: &mut Random) -> Supervisor {
         let pipeline = self.clone();
         let source = Child::actor("source", move |_| std::future::ready(Ok(pipeline.clone())));
-        let mut source = source.intake().drain(true);
+        let mut source = source.intake();
         if random.one_in(2) {
             source = source.recycle(Recycle::new().age(2 * SECOND));
         }

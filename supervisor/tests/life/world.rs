@@ -126,7 +126,7 @@ impl World {
         let server = Child::server("server", backlog, move |(), _| {
             of_server.accept(tree.borrow().as_ref().unwrap().actor(STORE).unwrap())
         });
-        let mut store = worker(STORE, &Kind::Actor, random, &probes).drain(true);
+        let mut store = worker(STORE, &Kind::Actor, random, &probes);
         match random.below(4) {
             0 => store = store.recycle(Recycle::new().age(2 * SECOND)),
             1 => store = store.recycle(Recycle::new().messages(2)),

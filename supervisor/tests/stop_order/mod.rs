@@ -259,7 +259,7 @@ impl Judge {
             }
             Kind::EndlessLoop if self.is_failure => Duration::ZERO,
             Kind::EndlessLoop => limit_of(worker.shutdown),
-            _ => worker.needs.min(limit_in(plan, worker)),
+            _ => worker.needs.min(limit_of(worker.shutdown)),
         };
         assert_eq!(
             life.ended - self.stopped_at,
@@ -268,20 +268,4 @@ impl Judge {
         );
         life.ended
     }
-}
-
-/// Returns the time of a worker. Under a dynamic supervisor, only spawned futures have their own.
-fn limit_in(plan: &Plan, worker: &Worker) -> Duration {
-    let mut limit = limit_of(worker.shutdown);
-    if plan.strategy == Strategy::Dynamic && !worker.kind.is_spawned() {
-        for sibling in plan.workers() {
-            if let Shutdown::Timeout(timeout) = sibling.shutdown
-                && sibling.kind != Kind::AcceptLoop
-                && !sibling.is_in_backoff
-            {
-                limit = limit.max(timeout);
-            }
-        }
-    }
-    limit
 }

@@ -34,14 +34,6 @@ impl Kind {
     pub(super) fn is_intake(self) -> bool {
         matches!(self, Kind::Server | Kind::AcceptLoop)
     }
-
-    /// Returns whether the child is a future that the tree can also spawn at run time.
-    pub(super) fn is_spawned(self) -> bool {
-        !matches!(
-            self,
-            Kind::Actor | Kind::Task | Kind::Future | Kind::JoinHandle
-        )
-    }
 }
 
 #[derive(Clone, Debug)]

@@ -94,8 +94,8 @@ pub enum ChildOption {
     Backoff(Backoff),
     /// `lose`: its queue is discarded when it fails.
     Lose,
-    /// `keep`: its queue is kept when a sibling fails.
-    Keep,
+    /// `discard`: its queue is discarded when a sibling fails.
+    Discard,
 }
 
 /// A syntax error in a script.
@@ -237,7 +237,7 @@ fn parse_child(word: &str) -> Result<ChildLine, String> {
             ChildOption::StartTimeout(timeout) => spec.start_timeout = Some(*timeout),
             ChildOption::Backoff(backoff) => spec.backoff = Some(Arc::new(*backoff)),
             ChildOption::Lose => spec.queue_on_own_restart = QueueFate::DeadLetters,
-            ChildOption::Keep => spec.queue_on_group_restart = QueueFate::Keep,
+            ChildOption::Discard => spec.queue_on_group_restart = QueueFate::DeadLetters,
         }
     }
     Ok(ChildLine { spec, options })
@@ -253,7 +253,7 @@ fn parse_option(word: &str) -> Result<ChildOption, String> {
         "significant" => ChildOption::Significant,
         "supervisor" => ChildOption::Supervisor,
         "lose" => ChildOption::Lose,
-        "keep" => ChildOption::Keep,
+        "discard" => ChildOption::Discard,
         _ => match word.split_once('=') {
             Some(("starts", time)) => ChildOption::StartTimeout(parse_time(time)?),
             Some(("backoff", delays)) => ChildOption::Backoff(parse_backoff(delays)?),

@@ -294,6 +294,9 @@ async fn serve(
                     let is_foreign = launched.foreign_paths();
                     name_precedence = Some(groups.mark_singleton_tree(&supervisor.root_path(), is_foreign));
 
+                    // A deposed holder that drained would overlap with its successor.
+                    let supervisor = supervisor.without_default_drain();
+
                     // Do not wait for the start, because a stop may arrive before it completes.
                     let running = tree.0.insert(supervisor.launch_owned(&system)?);
                     launched.set(running);

@@ -45,10 +45,6 @@ pub(crate) const HAS_COUNT: u32 = 1 << 31;
 /// which the acceptor can forget.
 pub(crate) const RELEASES_DELIVERY: u64 = 1 << 63;
 
-/// The bit of a [`WireDelivery::number`] which says that the deadline only limits the retries, so
-/// the handler does not inherit it.
-pub(crate) const EXPIRY_ONLY: u64 = 1 << 63;
-
 /// The version of the framing. Every frame contains it, so that a misaligned stream is detected.
 pub const FRAMING: u8 = 1;
 

@@ -25,7 +25,7 @@ use treewarden_runtime::{AskError, MessageContext, plumbing::waits::Reporting};
 use super::Waiting;
 use crate::{
     error::RemoteAskError,
-    frame::{EXPIRY_ONLY, WireDelivery},
+    frame::WireDelivery,
     inbound::deliveries::DeliveryId,
     message::{Cold, Exported, Note, Outgoing, RemoteMessage, Sink, hand_over, next_number},
     outbound::peer::{Peer, Target},
@@ -55,8 +55,7 @@ const TIMEOUT_DEFAULT: Duration = Duration::from_secs(30);
 /// only if 8 other boots of its sender have delivered messages since its last attempt.
 ///
 /// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline), the delivery is retried
-/// for 30 seconds. A message that is still in the mailbox then expires. The asks and tasks of its
-/// handler do not inherit that limit, unless the [`context`](Self::context) has a deadline.
+/// for 30 seconds. A message that is still in the mailbox then expires.
 ///
 /// The message must not contain a [`Reply`](treewarden_runtime::Reply).
 ///
@@ -93,8 +92,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
     }
 
     /// Sends `context` with the message. The delivery stops at the context's deadline, or at its own
-    /// if that is earlier. If the context has a deadline, the asks and tasks of the handler inherit
-    /// the earlier of the two.
+    /// if that is earlier.
     pub fn context(mut self, context: MessageContext) -> Self {
         self.context = Some(context);
         self
@@ -141,9 +139,6 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
             needs_release: false,
         };
 
-        // The receiver's work may outlast the acknowledgement, unless the caller has limited it.
-        let flags = if of_context.is_none() { EXPIRY_ONLY } else { 0 };
-
         let mut attempts = Attempts::NONE;
         let mut may_be_in_transit = false;
         loop {
@@ -151,7 +146,7 @@ impl<'a, M: RemoteMessage> RemoteDelivery<'a, M> {
             attempts.start();
             remembered.needs_release = true;
             let attempted_at = Instant::now();
-            let outcome = attempt(self.target, &payload, context, delivery, flags, deadline).await;
+            let outcome = attempt(self.target, &payload, context, delivery, deadline).await;
             let Err(reason) = outcome else {
                 // An attempt on a lost link could still arrive, and must be recognized then.
                 if !may_be_in_transit {
@@ -247,13 +242,12 @@ impl Drop for Remembered<'_> {
     }
 }
 
-/// Sends the message once, and waits for the outcome. `flags` are set in its reply number.
+/// Sends the message once, and waits for the outcome.
 async fn attempt(
     target: &Arc<Target>,
     payload: &[u8],
     context: MessageContext,
     delivery: DeliveryId,
-    flags: u64,
     deadline: Instant,
 ) -> Result<(), RemoteAskError> {
     let peer = &target.peer;
@@ -264,7 +258,7 @@ async fn attempt(
     let (answered, answer) = oneshot::channel();
 
     // The acknowledgement is the reply to this number, which is new for each attempt.
-    let number = next_number() | flags;
+    let number = next_number();
     let sink = Sink::new(
         Box::new(move |outcome| {
             // The receiver is gone if the delivery was dropped.

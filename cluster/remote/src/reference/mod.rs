@@ -676,8 +676,9 @@ where
 
         // Like a local ask, inherit the context of the current message unless one was given.
         self.context = self.context.or_else(MessageContext::inherited);
-        let of_context = self.context.as_ref().and_then(MessageContext::deadline);
-        self.deadline = self.deadline.into_iter().chain(of_context).min();
+        if let Some(context) = &self.context {
+            self.deadline = context.deadline_of_ask(self.deadline);
+        }
 
         let target = self.target;
         let peer = &*target.peer;

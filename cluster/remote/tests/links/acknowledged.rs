@@ -450,7 +450,7 @@ impl Actor for Heir {
 }
 
 #[tokio::test(start_paused = true)]
-async fn receiver_inherits_a_deadline_only_from_the_context() {
+async fn receiver_inherits_no_deadline() {
     let (a, b) = Network::new().pair();
     let (reports, mut reported) = mpsc::unbounded_channel();
     let heir = b.system.spawn(Heir(reports));
@@ -460,15 +460,14 @@ async fn receiver_inherits_a_deadline_only_from_the_context() {
     let timeout = Duration::from_secs(5);
     let limited = MessageContext::new().with_deadline(Instant::now() + timeout);
 
-    for (delivery, inherits) in [
-        (deliver(), false),
-        (deliver().timeout(timeout), false),
-        (deliver().context(MessageContext::new()), false),
-        (deliver().context(limited), true),
+    for delivery in [
+        deliver(),
+        deliver().timeout(timeout),
+        deliver().context(limited),
     ] {
         delivery.await.unwrap();
-        assert_eq!(reported.recv().await, Some(inherits), "the handler");
-        assert_eq!(reported.recv().await, Some(inherits), "its task");
+        assert_eq!(reported.recv().await, Some(false), "the handler");
+        assert_eq!(reported.recv().await, Some(false), "its task");
     }
 }
 

@@ -155,7 +155,7 @@ impl Cut {
             keep_alive: JoinSet::new(),
         };
 
-        // The empty contexts keep the asks from inheriting the deadline of the caller's message.
+        // The empty contexts keep the asks from inheriting the deadline of a request.
         let pauses = cut.owners.iter().map(|(node, owner)| async move {
             let ask = owner.ask(|reply| Request::Pause(number, limit, reply));
             let reply = ask.context(MessageContext::new()).timeout(limit).await;

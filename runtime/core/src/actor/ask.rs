@@ -86,8 +86,9 @@ impl More {
     fn make_context(&mut self) -> Option<Arc<MessageContext>> {
         let given = self.context.take();
         let context = given.or_else(|| scope::inherited().map(MessageContext::of_ask));
-        let of_context = context.as_ref().and_then(|context| context.deadline());
-        self.deadline = self.deadline.into_iter().chain(of_context).min();
+        if let Some(context) = &context {
+            self.deadline = context.deadline_of_ask(self.deadline);
+        }
 
         match (context, self.deadline) {
             (None, None) => None,
@@ -164,10 +165,13 @@ where
     /// earlier.
     ///
     /// Without this, an ask that is first polled inside a handler inherits the context of the
-    /// current message: deadline, criticality, attempt, request id and trace parent. It then gives
-    /// up at the inherited deadline, or at its own if that is earlier. To inherit nothing, pass an
-    /// empty context. Asks in separately spawned tasks inherit nothing, unless they run in a
+    /// current message: criticality, attempt, request id and trace parent. To inherit nothing, pass
+    /// an empty context. Asks in separately spawned tasks inherit nothing, unless they run in a
     /// [`MessageContext::scope`].
+    ///
+    /// The deadline is not inherited, so a handler that has started can finish. To pass it on, give
+    /// this method a clone of [`Context::message`](crate::Context::message). If the message had a
+    /// deadline, an ask without any timeout gets one of ten minutes, which ends a cycle of asks.
     pub fn context(mut self, context: MessageContext) -> Self {
         let more = self.more.get_or_insert_default();
         more.context = Some(Arc::new(context).of_ask());

@@ -116,6 +116,9 @@ impl<A: Actor> Context<A> {
     /// Stops this actor after the current message, with [`ExitReason::Normal`]. Queued messages
     /// stay in the mailbox for the next incarnation, if the supervisor starts one. During a drain,
     /// the actor handles them first, because it may be the last incarnation.
+    ///
+    /// The stop waits for the actor's [tasks](Self::pipe) within their time limit, and then cancels
+    /// them with a warning.
     pub fn stop(&self) {
         if scope::is_given_up() {
             return;

@@ -17,7 +17,7 @@
 //!
 //! Queued messages are kept throughout, unless they are explicitly discarded.
 
-use std::{any::Any, fmt, panic::Location, sync::Arc};
+use std::{any::Any, fmt, panic::Location, sync::Arc, time::Duration};
 
 pub use crate::actor::{cell::thread::thread_of, deadlock::RestartGroup};
 
@@ -134,6 +134,12 @@ pub trait Observer: Send + Sync + 'static {
     /// and runs [`Actor::stopped`](crate::Actor::stopped). It must not block.
     fn on_stopping(&self) {}
 
+    /// Returns how long an incarnation that the program has stopped waits for its tasks before it
+    /// cancels them. The default is `None`, which means no limit.
+    fn time_for_tasks(&self) -> Option<Duration> {
+        None
+    }
+
     /// Returns whether a shutdown may leave the address behind if it hangs. Its blocking work must
     /// then not keep the process from exiting. The default is `false`.
     fn may_abandon(&self) -> bool {
@@ -213,6 +219,16 @@ impl HostHandle {
     /// the earlier ones. [`AddressState::Running`] and [`AddressState::Gone`] are ignored.
     pub fn mark(&self, state: AddressState) {
         self.target.mark(state);
+    }
+
+    /// Refuses new messages until the next start, or until the address is marked as restarting.
+    pub fn close(&self) {
+        self.target.close();
+    }
+
+    /// Returns whether messages are queued or stashed.
+    pub fn has_messages(&self) -> bool {
+        self.target.has_messages()
     }
 
     /// Turns the queued messages into dead letters before the next start. Any `reason` other than
@@ -310,6 +326,8 @@ pub(crate) trait Hosted: Send + Sync {
     fn kill(&self);
     fn inject(&self, is_on: bool);
     fn mark(&self, state: AddressState);
+    fn close(&self);
+    fn has_messages(&self) -> bool;
     fn discard_queue(&self, reason: DeadLetterReason);
     fn release(&self);
     fn retire(&self);
@@ -369,9 +387,8 @@ impl<M: Send + 'static> Hosted for Cell<M> {
     }
 
     fn start_missed_drain(&self) -> bool {
-        let has_messages =
-            || !self.queue.is_empty() || self.has_stashed() || self.core.is_drain_held();
-        if !self.core.has_missed_drain() || !has_messages() {
+        let has_work = || self.has_messages() || self.core.is_drain_held();
+        if !self.core.has_missed_drain() || !has_work() {
             return false;
         }
 
@@ -442,6 +459,14 @@ impl<M: Send + 'static> Hosted for Cell<M> {
         // The task of the address notifies the watchers, because they run user code and this caller
         // may hold locks.
         self.command(commands);
+    }
+
+    fn close(&self) {
+        self.queue.close();
+    }
+
+    fn has_messages(&self) -> bool {
+        !self.queue.is_empty() || self.has_stashed()
     }
 
     fn discard_queue(&self, reason: DeadLetterReason) {

@@ -20,12 +20,12 @@ pub enum DeadLetterReason {
     GroupRestart,
     /// It is the reply to an ask whose caller had stopped waiting. The request itself was handled.
     ReplyDiscarded,
-    /// The message came from a cancelled timer, or from a monitor, timer or stream of an
+    /// The message came from a cancelled timer or task, or from a monitor, timer or stream of an
     /// incarnation that has exited. Or an abandoned handler stashed it.
     Stale,
     /// The message was published to a subscriber that was full or gone.
     SlowSubscriber,
-    /// It was stashed when its incarnation ended, and not kept.
+    /// It was in the stash when its actor stopped permanently, or when the queue was discarded.
     Stashed,
     /// An overloaded mailbox shed the message, because it had waited too long or a more critical
     /// message needed its slot.

@@ -417,6 +417,15 @@ impl<T> Consumer<'_, T> {
         }
     }
 
+    /// Like [`look`](Self::look), but returns `None` for a queue that would have to select the
+    /// message and release its capacity.
+    pub(crate) fn look_in_place<R>(&mut self, look: impl FnOnce(&mut T) -> R) -> Option<R> {
+        match &mut self.kind {
+            ConsumerKind::Fifo(consumer) => consumer.look(look),
+            ConsumerKind::Locked(_) | ConsumerKind::Vacant => None,
+        }
+    }
+
     /// Calls `look` on the message after the next one, if that is cheap.
     #[inline(always)]
     pub(crate) fn look_ahead(&self, look: impl FnOnce(&T)) {

@@ -1,6 +1,6 @@
 //! The contents of a mailbox slot: a message and its context.
 
-use std::{fmt, future::Future, num::NonZeroU64, sync::Arc};
+use std::{fmt, future::Future, num::NonZeroU64, sync::Arc, time::Duration};
 
 use tokio::time::Instant;
 use tracing::Span;
@@ -10,6 +10,9 @@ use crate::{
     mailbox::MessageHeader,
     message::{receipt::Receipt, scope, with_context::Scoped},
 };
+
+/// The timeout of a handler's ask that has none; see [`MessageContext::deadline_of_ask`].
+const HANDLER_ASK_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A message and its header. Without a context, the header costs one word.
 pub(crate) struct Envelope<M> {
@@ -85,12 +88,12 @@ impl<M> From<M> for Envelope<M> {
 /// receipt.
 ///
 /// A message without it costs one null word. Asks made in a handler inherit the context of the
-/// current message, unless you give them their own; see [`Ask::context`](crate::Ask::context).
+/// current message without its deadline; see [`Ask::context`](crate::Ask::context).
 #[derive(Default)]
 pub struct MessageContext {
     deadline: Option<Instant>,
-    /// Whether the deadline only limits the wait for the handler, which does not inherit it.
-    is_expiry_only: bool,
+    /// Whether this is the context of a handler, whose request had a deadline.
+    had_deadline: bool,
     criticality: Criticality,
     attempt: u32,
     request_id: Option<NonZeroU64>,
@@ -130,6 +133,10 @@ pub(crate) trait Reservation: Send + Sync {
     fn is_void(&self, _handled: u64) -> bool {
         false
     }
+    /// Whether the next incarnation handles the message, if it is left in the stash at a renewal.
+    fn outlasts_renewal(&self) -> bool {
+        true
+    }
     fn is_of_timer(&self) -> bool {
         false
     }
@@ -153,17 +160,9 @@ impl MessageContext {
     }
 
     /// Sets a deadline. After the deadline, the message becomes a dead letter instead of being
-    /// handled.
+    /// handled. A handler that has started is not limited by it.
     pub fn with_deadline(mut self, deadline: Instant) -> Self {
         self.deadline = Some(deadline);
-        self.is_expiry_only = false;
-        self
-    }
-
-    /// Keeps the deadline from the asks and tasks of the handler. The message still expires.
-    #[doc(hidden)]
-    pub fn expiry_only(mut self) -> Self {
-        self.is_expiry_only = true;
         self
     }
 
@@ -307,20 +306,52 @@ impl MessageContext {
 
     /// Returns the context that the handler's asks and tasks inherit.
     pub(crate) fn inherited_context(self: &Arc<Self>) -> Arc<Self> {
-        if self.receipt.is_some() || self.is_expiry_only {
-            Arc::new(self.inheritable())
-        } else {
-            self.clone()
+        thread_local! {
+            /// Saves an allocation for each ask that has only a timeout.
+            static AFTER_TIMEOUT: Arc<MessageContext> = Arc::new(MessageContext {
+                had_deadline: true,
+                ..MessageContext::default()
+            });
+        }
+
+        match self.deadline {
+            Some(_) if !self.describes_request() => AFTER_TIMEOUT.with(Arc::clone),
+            None if self.receipt.is_none() => self.clone(),
+            _ => Arc::new(self.inheritable()),
         }
     }
 
-    /// Returns a copy without the receipt and a mere expiry, which apply only to this message.
+    /// Returns a copy without the receipt and the deadline, which apply only to this message. A
+    /// handler that inherited the deadline could be cut off between two of its steps.
     fn inheritable(&self) -> Self {
-        if self.is_expiry_only {
-            self.without_deadline()
-        } else {
-            self.clone()
+        Self {
+            had_deadline: self.had_deadline || self.deadline.is_some(),
+            deadline: None,
+            ..self.clone()
         }
+    }
+
+    /// Returns whether the context has anything to inherit.
+    fn describes_request(&self) -> bool {
+        self.criticality != Criticality::Default
+            || self.attempt != 0
+            || self.request_id.is_some()
+            || self.trace_parent.is_some()
+            || self.trace_state.is_some()
+            || self.span.is_some()
+    }
+
+    /// Returns the deadline of an ask that has this context, and `own` as its own deadline.
+    ///
+    /// A caller that has set a timeout does not expect handlers to wait for each other forever, so
+    /// their asks get a generous timeout if they have none.
+    #[doc(hidden)]
+    pub fn deadline_of_ask(&self, own: Option<Instant>) -> Option<Instant> {
+        let earliest = own.into_iter().chain(self.deadline).min();
+        earliest.or_else(|| {
+            self.had_deadline
+                .then(|| Instant::now() + HANDLER_ASK_TIMEOUT)
+        })
     }
 
     /// Returns the context for this message when it is deferred. The receipt moves to the result,
@@ -341,22 +372,8 @@ impl MessageContext {
         if self.reservation.is_none() {
             return Some(self);
         }
-        let is_bare = self.deadline.is_none()
-            && self.criticality == Criticality::Default
-            && self.attempt == 0
-            && self.request_id.is_none()
-            && self.trace_parent.is_none()
-            && self.span().is_none();
+        let is_bare = self.deadline.is_none() && !self.describes_request();
         (!is_bare).then(|| Arc::new((*self).clone()))
-    }
-
-    /// Returns a copy without the deadline, for a message that must be handled even if it is late.
-    pub(crate) fn without_deadline(&self) -> Self {
-        Self {
-            deadline: None,
-            is_expiry_only: false,
-            ..self.clone()
-        }
     }
 
     /// Reports the message's outcome to its receipt, if it has one that is not yet settled.
@@ -367,7 +384,7 @@ impl MessageContext {
     }
 
     /// Returns the context that an ask would inherit here: that of the message whose handler is
-    /// being polled on this thread.
+    /// being polled on this thread, without its deadline.
     ///
     /// Returns `None` outside a handler, or if the message has no context. Use it to forward a
     /// request by other means than an ask.
@@ -412,7 +429,7 @@ impl Clone for MessageContext {
     fn clone(&self) -> Self {
         Self {
             deadline: self.deadline,
-            is_expiry_only: self.is_expiry_only,
+            had_deadline: self.had_deadline,
             criticality: self.criticality,
             attempt: self.attempt,
             request_id: self.request_id,

@@ -2,8 +2,8 @@
 //!
 //! A state machine stashes a message that it cannot handle yet, and unstashes all messages when its
 //! state changes. They are then handled in their original order, before any message in the mailbox.
-//! The stash belongs to the address and not to the instance, so it can be kept or discarded at a
-//! restart. It has its own capacity and does not count against the mailbox's.
+//! The stash belongs to the address and not to the instance, so it survives a restart.
+//! It has its own capacity and does not count against the mailbox's.
 
 use std::any::Any;
 use std::collections::VecDeque;
@@ -28,31 +28,18 @@ const CAPACITY: usize = 1024;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stash {
     capacity: usize,
-    is_kept: bool,
 }
 
 impl Stash {
-    /// Creates a configuration with this capacity. Stashed messages become dead letters if the
-    /// incarnation fails.
+    /// Creates a configuration with this capacity.
     #[must_use]
     pub fn bounded(capacity: usize) -> Self {
-        Self {
-            capacity,
-            is_kept: false,
-        }
-    }
-
-    /// Keeps the stashed messages when the incarnation exits. The next incarnation handles them
-    /// first. A message of the stash that crashes the handler is gone, like any other.
-    #[must_use]
-    pub fn kept_across_restarts(mut self) -> Self {
-        self.is_kept = true;
-        self
+        Self { capacity }
     }
 }
 
 impl Default for Stash {
-    /// 1024 messages, not kept.
+    /// 1024 messages.
     fn default() -> Self {
         Self::bounded(CAPACITY)
     }
@@ -98,6 +85,8 @@ impl<A: Actor> Context<A> {
 
     /// Defers the current message. Its context (deadline, receipt) stays with it, so it can expire
     /// in the stash, and its receipt is settled only when it is finally handled.
+    ///
+    /// If the actor restarts, the next incarnation handles the stashed messages first.
     ///
     /// ```
     /// use treewarden_runtime::{Actor, Context, Failure, Reply, System};
@@ -231,6 +220,14 @@ fn is_task_result<M>(envelope: &Envelope<M>) -> bool {
     context.is_some_and(|context| context.reservation.is_some())
 }
 
+fn outlasts_renewal<M>(envelope: &Envelope<M>) -> bool {
+    let reservation = envelope
+        .header
+        .get()
+        .and_then(|context| context.reservation.as_ref());
+    reservation.is_none_or(|reservation| reservation.0.outlasts_renewal())
+}
+
 /// Detaches a task result from its incarnation, so that the next incarnation handles it.
 fn give_to_the_next<M>(envelope: &mut Envelope<M>) {
     if is_task_result(envelope) {
@@ -285,7 +282,7 @@ impl<M: Send + 'static> Cell<M> {
         // An ending address sets its state before it discards the stash, so one side discards this
         // message.
         if self.core.state() == AddressState::Gone {
-            self.discard_stash(DeadLetterReason::Gone);
+            self.discard_stash();
         }
     }
 
@@ -325,36 +322,39 @@ impl<M: Send + 'static> Cell<M> {
         is_due && !self.queue.is_empty()
     }
 
-    /// Keeps or discards the stash after an incarnation has ended.
+    /// Passes the stash of an incarnation that has ended on to the next one.
     pub(crate) fn settle_stash(&self, reason: &ExitReason) {
         if !self.core.has_stash() {
             return;
         }
-        // A renewal must lose no messages, including task results.
         let is_renewed = reason.is_orderly() && self.core.is_renewed();
-        let is_kept = self.with_stash(|stashed| {
+        let stale = self.with_stash(|stashed| {
             // Messages that were stashed again are older than those not yet replayed.
-            let mut all = std::mem::take(&mut stashed.waiting);
-            all.append(&mut stashed.replay);
+            let all = stashed.waiting.drain(..).chain(stashed.replay.drain(..));
+            let (mut results, mut messages): (VecDeque<_>, _) = all.partition(is_task_result);
+
+            // A renewal must lose no task results. The next incarnation does not know which tasks
+            // were running, so it would take them for its own if it began new work first.
             if is_renewed {
-                // The next incarnation does not know which tasks were running. If it began new work
-                // first, it would take their results for those of its own tasks.
-                all.make_contiguous()
-                    .sort_by_key(|envelope| !is_task_result(envelope));
-                all.iter_mut().for_each(give_to_the_next);
+                (stashed.replay, results) = results.into_iter().partition(outlasts_renewal);
+                stashed.replay.iter_mut().for_each(give_to_the_next);
             }
-            stashed.replay = all;
-            stashed.config.is_kept || is_renewed
+            stashed.replay.append(&mut messages);
+            results
         });
-        if is_kept {
+
+        if self.has_stashed() {
             self.core.send_command(command::REPLAY);
         } else {
-            self.discard_stash(DeadLetterReason::Stashed);
+            self.core.take_commands(command::REPLAY);
+        }
+        for envelope in stale {
+            self.discard(envelope, DeadLetterReason::Stale);
         }
     }
 
     /// Turns all stashed messages into dead letters.
-    pub(crate) fn discard_stash(&self, reason: DeadLetterReason) {
+    pub(crate) fn discard_stash(&self) {
         if !self.core.has_stash() {
             return;
         }
@@ -365,15 +365,12 @@ impl<M: Send + 'static> Cell<M> {
         });
         self.core.take_commands(command::REPLAY);
         for envelope in discarded {
-            let is_result = is_task_result(&envelope);
-            self.discard(
-                envelope,
-                if is_result {
-                    DeadLetterReason::Stale
-                } else {
-                    reason
-                },
-            );
+            let reason = if is_task_result(&envelope) {
+                DeadLetterReason::Stale
+            } else {
+                DeadLetterReason::Stashed
+            };
+            self.discard(envelope, reason);
         }
     }
 }

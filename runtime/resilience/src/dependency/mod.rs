@@ -26,7 +26,7 @@
 //!   third were shed or held back. The caller gets the delay instead.
 //! - An opening of the breaker is logged as a warning, and its closing as information.
 //!
-//! **The request's deadline.** In an actor's handler, behind a `RequestLayer` or in a
+//! **The request's deadline.** Behind a `RequestLayer` or in a
 //! `MessageContext::scope`, a call ends at the deadline of the current request, so that a fallback
 //! can still answer. An attempt waits in a queue for at most half of the time that is left. An
 //! attempt that a deadline ends is a failure for the breaker only if it had at least half of its

@@ -313,6 +313,7 @@ impl Core {
             flags: self.machine.flags().clone(),
             children: kept.map(|(child, _)| child.clone()).collect(),
             equal: self.factory.clone(),
+            drains_by_default: cell.drains_by_default,
             tune: None,
         }
     }

@@ -5,6 +5,7 @@ use std::num::NonZeroU64;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::plumbing::{Contained, contain};
@@ -15,7 +16,7 @@ use super::{Core, Message};
 use crate::driver::{ChildSite, SupervisorCell};
 use crate::events::report::TreeEvent;
 use crate::events::tree_log::TreeLog;
-use crate::machine::{ChildKey, ChildRole, ChildSpec, NO_CHILD, Report, Strategy};
+use crate::machine::{ChildKey, ChildRole, ChildSpec, NO_CHILD, Report, Shutdown, Strategy};
 use crate::spec::{Child, ChildContext, ChildKind};
 use crate::tree::Tree;
 
@@ -36,20 +37,11 @@ pub(crate) struct ChildEntry {
     pub(crate) is_watched: bool,
     /// The exit reason of an overdue incarnation. Kept until it is reported.
     pub(super) late_exit: Option<Box<ExitReason>>,
-    /// Whether it is an actor that handles its queue when it is stopped.
-    pub(super) drains: bool,
-    pub(super) backlog: Backlog,
-}
-
-/// The state of the queue of an actor that drains. A shutdown report names the actor if that queue
-/// is lost.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Backlog {
-    /// No message waits for a restart.
-    None,
-    AwaitsRestart,
-    /// The child has been reported as unfinished since its last start.
-    Reported,
+    pub(super) always_drains: bool,
+    /// Whether the latest incarnation has got a stop in which an actor may drain.
+    pub(super) may_drain: bool,
+    /// Whether the child has been reported as unfinished since its last start.
+    pub(super) is_reported: bool,
 }
 
 impl ChildEntry {
@@ -77,6 +69,7 @@ impl ChildEntry {
         if options.dispatcher == Dispatcher::Caller {
             options.dispatcher = cell.dispatcher.clone();
         }
+        options.drain.get_or_insert(cell.drains_by_default);
         child.warn_of_ignored_settings(&options.dispatcher, &path, &cell.log);
         let context = ChildContext {
             system: cell.system.clone(),
@@ -99,25 +92,25 @@ impl ChildEntry {
             is_overdue: false,
             is_watched: child.options.budget.is_some(),
             late_exit: None,
-            drains: child.options.drain && child.options.has_mailbox,
-            backlog: Backlog::None,
+            always_drains: child.options.always_drains,
+            may_drain: false,
+            is_reported: false,
         })
     }
 
     /// Sets the state of the child's address, or of all addresses in its subtree.
     pub(crate) fn mark(&mut self, state: AddressState) {
         if state != AddressState::Restarting {
-            self.report_lost_backlog();
-        } else if self.drains && self.backlog == Backlog::None {
-            self.backlog = Backlog::AwaitsRestart;
+            self.close_mailbox();
         }
         self.kind.mark(state);
     }
 
-    /// Reports the messages that wait for a restart which will not happen.
-    fn report_lost_backlog(&mut self) {
-        if self.backlog == Backlog::AwaitsRestart && self.kind.may_have_work() {
-            self.backlog = Backlog::Reported;
+    /// Closes the mailbox of a child that will not start again, and reports what is left in it.
+    fn close_mailbox(&mut self) {
+        // The report already names an overdue child as stalled.
+        if self.kind.close_mailbox() && !self.is_reported && !self.is_overdue {
+            self.is_reported = true;
             self.observer.log.note_unfinished(self.path());
         }
     }
@@ -159,7 +152,7 @@ impl ChildEntry {
 
 impl Drop for ChildEntry {
     fn drop(&mut self) {
-        self.report_lost_backlog();
+        self.close_mailbox();
         self.kind.retire();
         let kind = std::mem::replace(&mut self.kind, Box::new(Dropped));
         drop(Contained::new(kind, self.observer.log.blame(self.path())));
@@ -244,6 +237,16 @@ impl Observer for ChildObserver {
     fn on_life_at_rest(&self, life: Life) {
         if let Some((cell, message)) = self.message(life) {
             crate::driver::shell::handle_inline(&cell, message);
+        }
+    }
+
+    fn time_for_tasks(&self) -> Option<Duration> {
+        let cell = self.cell.upgrade()?;
+        let core = cell.core.locked();
+        match core.machine.child(self.key()?)?.spec().shutdown {
+            Shutdown::BrutalKill => Some(Duration::ZERO),
+            Shutdown::Timeout(time) => Some(time),
+            Shutdown::Infinity => None,
         }
     }
 

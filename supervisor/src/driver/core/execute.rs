@@ -7,7 +7,6 @@ use treewarden_runtime::host::{HostHandle, Life, Observer, RestartGroup};
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{AddressState, ExitReason, Failure, NodeReading, Panic};
 
-use super::entry::Backlog;
 use super::{ChildEntry, Core, Message};
 use crate::driver::SupervisorCell;
 use crate::error::{GaveUp, StartError};
@@ -114,7 +113,7 @@ impl Core {
         match command {
             DrainCommand::AwaitRestart { child } => self.with(child, |entry| {
                 // Only a drain closes the mailbox.
-                if entry.drains {
+                if entry.may_drain && entry.kind.host().is_some() {
                     entry.mark(AddressState::Restarting);
                 }
             }),
@@ -178,7 +177,8 @@ impl Core {
         let outer_group = self.outer_group;
         self.with(child, |entry| {
             entry.is_overdue = false;
-            entry.backlog = Backlog::None;
+            entry.may_drain = false;
+            entry.is_reported = false;
             let ordered = catch_unwind(AssertUnwindSafe(|| {
                 entry.kind.configure(restart, shutdown);
                 entry.kind.start(generation);
@@ -207,7 +207,7 @@ impl Core {
     pub(super) fn start_missed_drain(&mut self, key: ChildKey, generation: u64) -> bool {
         let child = self.machine.child(key).map(|child| child.handle());
         let host = child
-            .filter(|entry| entry.drains)
+            .filter(|entry| entry.may_drain)
             .and_then(|entry| entry.kind.host());
         let is_started = host.is_some_and(|host| host.start_missed_drain());
         if is_started {

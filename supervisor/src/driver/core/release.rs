@@ -10,7 +10,6 @@ use std::sync::atomic::Ordering;
 use treewarden_base::sync::MutexExt;
 
 use super::Core;
-use super::entry::Backlog;
 use crate::driver::SupervisorCell;
 use crate::machine::{ChildKey, Restart};
 
@@ -79,7 +78,7 @@ impl Core {
         // Work reaches a child through its address. A group strategy declares a dependency too.
         let has_address = entry.kind.host().is_some() || entry.supervisor().is_some();
         let may_be_used = has_address || self.machine.takes_siblings(key);
-        if may_be_used && entry.backlog != Backlog::Reported {
+        if may_be_used && !entry.is_reported {
             cell.cancelled_restarts.locked().push(entry.path().clone());
             self.report_cancelled_restarts(cell);
         }
@@ -101,11 +100,12 @@ impl Core {
     /// Adds a child that gets no chance to finish to the shutdown report, unless it has no work.
     pub(super) fn note_unfinished(&mut self, cell: &SupervisorCell, key: ChildKey) {
         if let Some(child) = self.machine.child(key)
+            && !child.handle().is_reported
             && child.spec().has_time_to_finish()
             && child.handle().kind.may_have_work()
         {
             cell.log.note_unfinished(child.handle().path());
-            self.with(key, |entry| entry.backlog = Backlog::Reported);
+            self.with(key, |entry| entry.is_reported = true);
         }
     }
 }

@@ -19,6 +19,7 @@ impl Core {
         let Some(child) = self.machine.child(key) else {
             return;
         };
+        let may_drain = !child.restarts_after_stop() || child.handle().always_drains;
 
         if let Some(control) = child.handle().kind.spawned() {
             // Only a future without a token uses this, once the stop below reaches it. After a
@@ -32,7 +33,7 @@ impl Core {
             } else if child.spec().has_own_deadline() {
                 Wait::UntilKilled
             } else {
-                Wait::IfRecentlyWoken
+                Wait::ForGracePeriod
             };
             control.set_wait(wait);
         } else if child.spec().role == ChildRole::Supervisor
@@ -52,7 +53,14 @@ impl Core {
             }
         }
 
-        self.with(key, |entry| entry.kind.stop());
+        self.with(key, |entry| {
+            entry.may_drain = may_drain;
+            if may_drain {
+                entry.kind.stop();
+            } else {
+                entry.kind.stop_before_restart();
+            }
+        });
     }
 
     /// Returns the listener and the connections of a child that is a server.

@@ -256,7 +256,7 @@ impl<M: RemoteMessage> OfKey<M> {
         let host = links.remote::<Turn>(&host, &turn_target(&self.name));
         drop(links);
 
-        // A tell has no deadline, so its turn must not inherit that of a handler.
+        // A tell has no deadline, so its turn must not inherit that of a request.
         let key = self.key.to_string();
         let asking = host.ask(|granted| Turn { key, granted });
         let answer = asking.context(MessageContext::new()).run().await;

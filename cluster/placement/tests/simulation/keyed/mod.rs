@@ -21,7 +21,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_cluster::ActorHandle;
 use treewarden_cluster::remote::{RemoteAskError, RemoteMessage};
 use treewarden_placement::keyed::{Keyed, KeyedHandle};
-use treewarden_runtime::{Actor, Context, ExitReason, Failure, MissedTicks, Reply, Stash};
+use treewarden_runtime::{Actor, Context, ExitReason, Failure, MissedTicks, Reply};
 
 use super::cluster::{Cluster, Kind, SECOND};
 use super::program::Program;
@@ -46,7 +46,7 @@ const UNBORN: &str = "unborn";
 const CLOSED: &str = "closed";
 /// The actor of this key sends itself `Crash` in `started`.
 const DOOMED: &str = "doomed";
-/// The actor of this key keeps its stash across restarts.
+/// The actor of this key exits with messages in its stash.
 const KEPT: &str = "kept";
 /// Like [`KEPT`], but the actor loads from its start, and crashes instead of finishing that.
 const STUCK: &str = "stuck";
@@ -165,13 +165,10 @@ impl Actor for Room {
         match &*self.key {
             CLOSED => cx.stop(),
             DOOMED => assert!(cx.myself().try_tell(Msg::Crash).is_ok()),
-            KEPT => cx.set_stash(Stash::default().kept_across_restarts()),
             EAGER => {
-                cx.set_stash(Stash::default().kept_across_restarts());
                 assert!(cx.myself().try_tell(Msg::Sleep(Duration::ZERO)).is_ok());
             }
             STUCK => {
-                cx.set_stash(Stash::default().kept_across_restarts());
                 self.is_loading = true;
                 cx.pipe(sleep(MILLISECOND), |()| Msg::Crash).await;
             }
@@ -197,8 +194,12 @@ impl Actor for Room {
                 self.is_loading = true;
                 cx.pipe(sleep(time), |()| Msg::Loaded).await;
             }
-            Msg::Pipe(time, number) => cx.pipe(sleep(time), move |()| Msg::Note(number)).await,
-            Msg::Poll => cx.pipe(sleep(SECOND / 10), |()| Msg::Poll).await,
+            Msg::Pipe(time, number) => {
+                cx.pipe(sleep(time), move |()| Msg::Note(number)).await;
+            }
+            Msg::Poll => {
+                cx.pipe(sleep(SECOND / 10), |()| Msg::Poll).await;
+            }
             Msg::Loaded => {
                 self.is_loading = false;
                 cx.unstash();

@@ -135,13 +135,8 @@ impl Site {
         if let Some(timeout) = timeout {
             ask = ask.timeout(timeout);
         }
-
-        // A handler's ask inherits the deadline of the request that it relays.
-        let inherited = treewarden_runtime::MessageContext::inherited();
-        let has_timeout =
-            timeout.is_some() || inherited.is_some_and(|context| context.deadline().is_some());
         self.book
-            .change(id, |entry| entry.has_timeout = has_timeout);
+            .change(id, |entry| entry.has_timeout = timeout.is_some());
 
         let end = match ask.await {
             Ok(answer) if answer == id => End::Answered,

@@ -46,7 +46,7 @@ use super::{
 use crate::{
     codec::{CodecError, LONG_BYTES, shared_bytes::decoding},
     credit::{Overrun, ReceiveCredit, Returns, Window},
-    frame::{EXPIRY_ONLY, Frame, Messages, MessagesIter, Nack, WireContext},
+    frame::{Frame, Messages, MessagesIter, Nack, WireContext},
     message::{RemoteMessage, context_from_wire},
 };
 use decoder::decode;
@@ -207,10 +207,6 @@ impl<W: RemoteMessage, M: From<W> + Send + 'static> Channel<W, M> {
             };
             context = context.with_receipt(outcome.receipt());
             arrived.outcome = Some(outcome);
-
-            if attempt.number & EXPIRY_ONLY != 0 {
-                context = context.expiry_only();
-            }
         }
         arrived.context = Some(context);
         Ok(Some(arrived))

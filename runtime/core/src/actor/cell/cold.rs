@@ -247,6 +247,17 @@ impl Core {
         }
     }
 
+    /// Returns how long the current stop waits for the actor's tasks, or `None` if it sets no limit.
+    pub(super) fn time_for_tasks(&self) -> Option<std::time::Duration> {
+        if !self.is_in_plain_stop() {
+            return None;
+        }
+        match self.observer() {
+            Some(observer) => observer.time_for_tasks(),
+            None => Some(crate::actor::tasks::STOP_TIME),
+        }
+    }
+
     /// Tells the observer that the cleanup of an incarnation begins.
     pub(super) fn report_stopping(&self) {
         if let Some(observer) = self.observer() {

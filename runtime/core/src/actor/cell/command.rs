@@ -144,6 +144,20 @@ impl Core {
         self.commands() & DRAIN != 0
     }
 
+    /// Returns whether the supervisor has asked for a drain, and nothing has cut it short.
+    pub(crate) fn is_in_final_drain(&self) -> bool {
+        const ENDED: u32 = OVERTAKES | KILL | FAILED | RENEWED;
+        self.commands() & (DRAIN | SHUTDOWN | ENDED) == DRAIN | SHUTDOWN
+    }
+
+    /// Returns whether the program has requested a stop that waits for no drain, and for which no
+    /// supervisor has set a deadline.
+    pub(super) fn is_in_plain_stop(&self) -> bool {
+        let commands = self.commands();
+        let drains_first = commands & (DRAIN | OVERTAKES) == DRAIN;
+        commands & (STOP | SHUTDOWN) == STOP && !drains_first
+    }
+
     pub(crate) fn is_discarding_closed(&self) -> bool {
         self.commands() & DISCARD_CLOSED != 0
     }

@@ -95,6 +95,9 @@ where
                 }
             };
             *phase = Phase::Between;
+            if !cell.queue.is_empty() {
+                serving.discard_stale();
+            }
 
             // The exit is reported after the tasks have ended, so that incarnations never overlap.
             if let Some(tasks) = cell.core.running_tasks() {
@@ -299,8 +302,21 @@ fn made<A: Actor>(
 
 /// Waits for the tasks of an incarnation that is stopping normally. One of them may still fail it.
 async fn finish(actor: Arc<dyn Target>, tasks: Arc<Tasks>) -> Option<Failure> {
-    tasks.wait_below(1, actor.clone()).await;
-    actor.core().take_failure()
+    let core = actor.core();
+    let ended = tasks.wait_below(1, actor.clone());
+    match core.time_for_tasks() {
+        None => ended.await,
+        Some(time) => {
+            if tokio::time::timeout(time, ended).await.is_err() {
+                tracing::warn!(
+                    path = %core.path(),
+                    "cancelled the tasks of a stopping actor after {time:?}; cancel them before the stop, or raise its shutdown time"
+                );
+                core.end_resources();
+            }
+        }
+    }
+    core.take_failure()
 }
 
 /// Returns the event for a starter that returned no instance: a failed start if a failure was

@@ -87,7 +87,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
 
     /// Discards the stash and the messages that are currently queued.
     fn discard_queue(&mut self, reason: DeadLetterReason) {
-        self.cell.discard_stash(reason);
+        self.cell.discard_stash();
         for _ in 0..self.cell.queue.len() {
             let Some(envelope) = self.consumer.pop() else {
                 break;
@@ -95,6 +95,21 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             self.cell.discard(envelope, reason);
         }
         self.consumer.publish();
+    }
+
+    /// Discards the messages of timers, monitors and streams at the front of the queue, after their
+    /// incarnation has exited. They would otherwise count as work that a final stop has lost.
+    #[cold]
+    pub(super) fn discard_stale(&mut self) {
+        let is_stale = |envelope: &mut Envelope<M>| {
+            let context = envelope.header.get();
+            context.is_some_and(|context| context.reservation.is_some())
+        };
+        while self.consumer.look_in_place(is_stale) == Some(true)
+            && let Some(envelope) = self.consumer.pop()
+        {
+            self.cell.discard(envelope, DeadLetterReason::Stale);
+        }
     }
 
     /// Ends the address. `runs` is set if an incarnation has started and its exit is unreported.
@@ -110,7 +125,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         // The state comes first, because a rejected sender reads it to choose its error.
         cell.core.set_state(AddressState::Gone);
         cell.queue.close();
-        cell.discard_stash(DeadLetterReason::Gone);
+        cell.discard_stash();
         // A sender may have claimed a slot before the close and be about to fill it. `pop` returns
         // `None` until it has done so.
         while !cell.queue.is_empty() {

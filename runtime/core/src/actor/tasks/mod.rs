@@ -7,14 +7,15 @@
 //!   more waits, so the mailbox fills and senders get backpressure.
 //! - A result is handled before queued messages and needs no mailbox capacity. A full mailbox
 //!   therefore neither delays nor loses a result.
-//! - Tasks end with their incarnation. An orderly exit waits for them. After a failure they are
-//!   dropped, and the next incarnation starts when they are gone. Only the tasks of an incarnation
-//!   that the watchdog has abandoned are not waited for.
+//! - Tasks end with their incarnation. An orderly exit waits for them within its time limit.
+//!   After a failure they are dropped, and the next incarnation starts when they are gone. Only
+//!   the tasks of an incarnation that the watchdog has abandoned are not waited for.
 //! - Their asks inherit the same context as the handler's asks.
 //!
 //! Results are delivered through the same queue as [unstashed](crate::patterns::stash) messages.
 
 mod counter;
+mod handle;
 pub(crate) mod owned;
 #[cfg(test)]
 mod tests;
@@ -26,6 +27,7 @@ use std::{
     pin::{Pin, pin},
     sync::{Arc, Weak},
     task::{Context as TaskContext, Poll},
+    time::Duration,
 };
 
 use pin_project_lite::pin_project;
@@ -33,6 +35,7 @@ use tokio::{runtime::Handle, sync::oneshot};
 use treewarden_base::env::{self, thread::spawn_blocking};
 
 pub(crate) use self::counter::Tasks;
+pub use self::handle::TaskHandle;
 use self::{counter::Entered, with_guard::WithGuard};
 use crate::{
     actor::{Actor, cell::Cell, context::Context, deadlock::RestartGroup, tasks::owned::OwnedTask},
@@ -47,6 +50,9 @@ use crate::{
     },
 };
 
+/// How long the stop of an actor without a supervisor waits for its tasks.
+pub(crate) const STOP_TIME: Duration = Duration::from_secs(5);
+
 impl<A: Actor> Context<A> {
     /// Runs `work` in a task while the actor handles other messages. `message` converts its output
     /// into a message, which is handled before those in the mailbox. If results keep arriving, the
@@ -54,7 +60,8 @@ impl<A: Actor> Context<A> {
     /// more.
     ///
     /// If `work` panics, this actor fails. It is dropped when the incarnation ends, unless the exit
-    /// is orderly: then it is waited for, within the child's `shutdown` time.
+    /// is orderly: then it is waited for, within the child's `shutdown` time, or for five seconds
+    /// if the actor has no supervisor. The returned handle cancels it earlier.
     ///
     /// This waits only if the actor already has its [maximum number](Self::set_tasks_max) of tasks,
     /// until one of them ends. A task must therefore not wait for a reply from its own actor: if
@@ -110,13 +117,14 @@ impl<A: Actor> Context<A> {
         &mut self,
         work: F,
         message: impl FnOnce(F::Output) -> A::Msg + Send + 'static,
-    ) where
+    ) -> TaskHandle
+    where
         F: Future<Output: Send> + Send + 'static,
     {
         let place = self.free_place().await;
         self.start(place, work, |output| {
             output.map(|output| Some(message(output)))
-        });
+        })
     }
 
     /// Runs work in a task, and passes a panic to `message` instead of failing this actor.
@@ -124,11 +132,12 @@ impl<A: Actor> Context<A> {
         &mut self,
         work: F,
         message: impl FnOnce(Result<F::Output, Panic>) -> A::Msg + Send + 'static,
-    ) where
+    ) -> TaskHandle
+    where
         F: Future<Output: Send> + Send + 'static,
     {
         let place = self.free_place().await;
-        self.start(place, work, |output| Ok(Some(message(output))));
+        self.start(place, work, |output| Ok(Some(message(output))))
     }
 
     /// Runs blocking work on tokio's blocking pool, and delivers its output as a message. It uses
@@ -175,9 +184,9 @@ impl<A: Actor> Context<A> {
     }
 
     /// Runs work without a result in a task. Otherwise it behaves like [`pipe`](Self::pipe).
-    pub async fn spawn(&mut self, work: impl Future<Output = ()> + Send + 'static) {
+    pub async fn spawn(&mut self, work: impl Future<Output = ()> + Send + 'static) -> TaskHandle {
         let place = self.free_place().await;
-        self.start(place, work, |output| output.map(|()| None));
+        self.start(place, work, |output| output.map(|()| None))
     }
 
     /// Sets the maximum number of concurrent tasks of this actor, at least 1. The default is 64.
@@ -206,7 +215,8 @@ impl<A: Actor> Context<A> {
         place: Arc<Entered>,
         work: F,
         done: impl FnOnce(Result<F::Output, Panic>) -> Result<Option<A::Msg>, Panic> + Send + 'static,
-    ) where
+    ) -> TaskHandle
+    where
         F: Future<Output: Send> + Send + 'static,
     {
         let tasks = place.tasks().clone();
@@ -252,7 +262,8 @@ impl<A: Actor> Context<A> {
         };
 
         // The task counts as running until the user's values are dropped.
-        OwnedTask::spawn(&self.cell, |task| WithGuard::new(run(task), running));
+        let task = OwnedTask::spawn(&self.cell, |task| WithGuard::new(run(task), running));
+        TaskHandle { task }
     }
 }
 
@@ -282,10 +293,7 @@ impl<M: Send + 'static> Cell<M> {
 
     /// Schedules the result of a task ahead of the mailbox.
     fn give_result(&self, message: M, context: Option<Arc<MessageContext>>, task: Arc<OwnedTask>) {
-        // The deadline applied to the work. An actor that tracks pending work must receive the
-        // result even if it is late.
-        let mut context =
-            context.map_or_else(MessageContext::new, |context| context.without_deadline());
+        let mut context = context.as_deref().cloned().unwrap_or_default();
         context.reservation = Some(ReservationGuard(task));
         self.replay(Envelope::with(message, context));
     }

@@ -20,6 +20,7 @@ use crate::{
 pub(crate) struct OwnedTask {
     incarnation: u64,
     is_over: AtomicBool,
+    is_cancelled: AtomicBool,
     handle: OnceLock<AbortHandle>,
 }
 
@@ -36,6 +37,7 @@ impl OwnedTask {
         let task = Arc::new(Self {
             incarnation: cell.core.incarnation(),
             is_over: AtomicBool::new(scope::is_given_up()),
+            is_cancelled: AtomicBool::new(false),
             handle: OnceLock::new(),
         });
         if task.is_over() {
@@ -76,6 +78,12 @@ impl OwnedTask {
         handle.is_some_and(|handle| !handle.is_finished()) && !self.is_over()
     }
 
+    /// Aborts the task, and makes its queued messages stale.
+    pub(super) fn cancel(&self) {
+        self.is_cancelled.store(true, Ordering::Release);
+        self.abort();
+    }
+
     pub(crate) fn abort(&self) {
         if let Some(handle) = self.handle.get() {
             handle.abort();
@@ -94,6 +102,14 @@ impl Resource for OwnedTask {
 impl Reservation for OwnedTask {
     fn incarnation(&self) -> u64 {
         self.incarnation
+    }
+
+    fn is_void(&self, _handled: u64) -> bool {
+        self.is_cancelled.load(Ordering::Acquire)
+    }
+
+    fn outlasts_renewal(&self) -> bool {
+        !self.is_cancelled.load(Ordering::Acquire)
     }
 
     fn release(self: Arc<Self>) {}

@@ -51,7 +51,7 @@ pub trait Routes: Send + Sync {
 ///
 /// A message that is meant for particular targets starts at [`Recycled`](Self::Recycled), because
 /// no other target can replace them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tier {
     /// The targets that are available and not ejected.
     Eligible,
@@ -59,10 +59,13 @@ pub(super) enum Tier {
     Recycled,
     /// Also those that are ejected for their failures.
     Failing,
+    /// Also those that wait for a restart after a failure. It is only for a single message that no
+    /// other target can take.
+    Restarting,
 }
 
 impl Tier {
-    /// Returns the first tier that has a target, or else the last one.
+    /// Returns the first tier that has a target, or else [`Failing`](Self::Failing).
     pub(super) fn of<T: Target>(targets: &[T]) -> Self {
         Self::first(|tier| targets.iter().any(|target| tier.admits(target)))
     }
@@ -77,7 +80,7 @@ impl Tier {
     pub(super) fn with_recycled(self) -> Self {
         match self {
             Self::Eligible | Self::Recycled => Self::Recycled,
-            Self::Failing => Self::Failing,
+            Self::Failing | Self::Restarting => self,
         }
     }
 
@@ -92,11 +95,12 @@ impl Tier {
     pub(super) fn admits<T: Target>(self, target: &T) -> bool {
         // A recycling can begin or end between two reads, so availability is read on both sides.
         let takes_messages = target.is_available()
-            || (self != Self::Eligible && (target.is_recycled() || target.is_available()));
+            || (self != Self::Eligible && (target.is_recycled() || target.is_available()))
+            || (self == Self::Restarting && target.has_open_mailbox());
         takes_messages
             && match self {
                 Self::Eligible | Self::Recycled => !target.measured().is_ejected(),
-                Self::Failing => !target.measured().is_ejected_by_hand(),
+                Self::Failing | Self::Restarting => !target.measured().is_ejected_by_hand(),
             }
     }
 }
@@ -193,18 +197,19 @@ impl Balancer {
         key: Option<u64>,
         targets: &[T],
     ) -> Option<usize> {
-        self.choose(key, targets, Tier::for_ask, |index| {
-            targets[index].is_current()
-        })
+        let is_asking = |index: usize| targets[index].is_current();
+        self.choose(key, targets, Tier::for_ask, Tier::Restarting, is_asking)
     }
 
     /// Selects the next target, skipping those for which `is_excepted` returns `true`. If none is
-    /// eligible, it selects from the tier that `fallback` returns.
+    /// eligible, it selects from the tier that `fallback` returns, and then from `last_resort`
+    /// if that is wider.
     pub(super) fn choose<T: Target>(
         &self,
         key: Option<u64>,
         targets: &[T],
         fallback: impl FnOnce(&[T]) -> Tier,
+        last_resort: Tier,
         is_excepted: impl Fn(usize) -> bool,
     ) -> Option<usize> {
         // Relaxed: only the addition has to be atomic.
@@ -233,10 +238,15 @@ impl Balancer {
             }
             candidates.near_alone = false;
         }
-        choose(self.routing, draw, &candidates).or_else(|| {
-            candidates.tier = fallback(targets);
-            choose(self.routing, draw, &candidates)
-        })
+        choose(self.routing, draw, &candidates)
+            .or_else(|| {
+                candidates.tier = fallback(targets);
+                choose(self.routing, draw, &candidates)
+            })
+            .or_else(|| {
+                candidates.tier = Some(last_resort).filter(|tier| *tier > candidates.tier)?;
+                choose(self.routing, draw, &candidates)
+            })
     }
 }
 

@@ -8,7 +8,7 @@ use crate::message::error::{AskError, NO_WORKER_FOR_ASK, NO_WORKER_FOR_TELL, Tel
 /// The error of a tell through a router. It contains the message, which was not sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum RouteError<M> {
-    /// No worker is eligible: there are none, or all are restarting, stopped or ejected. This is
+    /// No worker is eligible: there are none, or all are stopped or ejected. This is
     /// also returned if the message is too heavy for the eligible workers, but a worker with a higher
     /// weight limit is restarting or ejected.
     NobodyEligible(M),

@@ -74,10 +74,12 @@ pub use self::{
 /// Sends each message to one of many workers, to all of them, or to the owner of a key.
 ///
 /// Cheap to clone; all clones are the same router. You can add and remove workers at any time. A
-/// worker that is restarting, stopped, about to end or ejected gets nothing until it is back; if
-/// none is left, the message is returned. A worker that has not finished its first start is
-/// used, and its messages wait. A worker that is being recycled still gets the messages of its
-/// keys, broadcasts and gathers, which wait for its next incarnation.
+/// worker that is restarting, stopped, about to end or ejected gets nothing until it is back. If
+/// none is left, a tell or an ask waits for a worker that is restarting, and otherwise fails.
+///
+/// A worker that has not finished its first start is used, and its messages wait. A worker that is
+/// being recycled still gets the messages of its keys, broadcasts and gathers, which wait for its
+/// next incarnation.
 ///
 /// ```
 /// use treewarden_runtime::{Actor, Context, Failure, Reply, Router, Routing, System};

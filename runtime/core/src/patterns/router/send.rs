@@ -145,7 +145,13 @@ pub(super) fn queue<R: Routes>(
         // A keyed message always uses the policy, so that all senders select the same substitute
         // for its owner.
         let next = if key.is_some() || passed_over.len() < CHOICES {
-            balancer.choose(key, targets, Tier::of, |index| {
+            // If no target runs, the message waits in the mailbox of one that will run again.
+            let last_resort = if passed_over.is_empty() {
+                Tier::Restarting
+            } else {
+                Tier::Eligible
+            };
+            balancer.choose(key, targets, Tier::of, last_resort, |index| {
                 passed_over.contains(&index) || is_unreachable(index)
             })
         } else {

@@ -49,6 +49,10 @@ pub trait Target: Send + Sync + 'static {
     fn is_recycled(&self) -> bool {
         false
     }
+    /// Returns whether a message would wait for the target, even if it is not available now.
+    fn has_open_mailbox(&self) -> bool {
+        false
+    }
     /// Whether it is the actor that is being polled on this thread: it cannot ask itself.
     fn is_current(&self) -> bool;
     /// Whether it is preferred by routers that [stay near](super::Balancer::stay_near).

@@ -96,6 +96,12 @@ impl<M: Send + 'static> Target for Worker<M> {
         self.reference.is_recycled()
     }
 
+    fn has_open_mailbox(&self) -> bool {
+        // An unsupervised actor that is ending would never handle the message.
+        let cell = &self.reference.cell;
+        cell.core.is_supervised() && !cell.queue.is_closed()
+    }
+
     fn is_current(&self) -> bool {
         self.reference.is_current()
     }

@@ -133,6 +133,11 @@ struct State<T> {
     /// The items that each running actor may still hold, in case the watchdog abandons it.
     received: HashMap<WorkerId, Vec<Received<T>>>,
     has_task_workers: bool,
+    /// The number of items that have been added.
+    added: u64,
+    /// The value of `added` when the last workers began to drain. They take no later item, so that a
+    /// producer that keeps pushing does not keep them from stopping.
+    drain_cutoff: Option<u64>,
     held: usize,
     /// The number of held items whose workers the watchdog has abandoned.
     abandoned: usize,
@@ -174,6 +179,8 @@ enum Admission {
 /// An item and its delivery state.
 struct Item<T> {
     value: T,
+    /// The position among all added items, starting at 1.
+    number: u64,
     /// The attempt number, starting at 1.
     attempt: u32,
     /// How often each worker has dropped the item without an access.
@@ -225,6 +232,8 @@ impl<T: Send + 'static> WorkQueueBuilder<T> {
                     workers: InsertionMap::default(),
                     received: HashMap::new(),
                     has_task_workers: false,
+                    added: 0,
+                    drain_cutoff: None,
                     held: 0,
                     abandoned: 0,
                     is_closed: false,
@@ -436,8 +445,11 @@ impl<T: Send + 'static> Inner<T> {
         if state.is_closed {
             return Err(PushError::Closed(value));
         }
+        state.added += 1;
+        let number = state.added;
         state.items.push_back(Item {
             value,
+            number,
             attempt: 1,
             unread_drops: UnreadDrops::default(),
             has_room,
@@ -486,6 +498,27 @@ impl<T: Send + 'static> Inner<T> {
             .filter_map(Weak::upgrade)
             .take(count)
             .collect()
+    }
+
+    /// Returns whether a draining worker must take the item with this number, because no other
+    /// worker remains for it.
+    fn is_left_to_drain(&self, number: u64) -> bool {
+        let mut state = self.state.locked();
+        if state.drain_cutoff.is_none() {
+            // A worker leaves this list before its run loop releases it, so none is dropped here.
+            let remains = |worker: Arc<dyn Target>| !worker.core().is_ending();
+            if state.has_task_workers
+                || state
+                    .workers
+                    .values()
+                    .filter_map(Weak::upgrade)
+                    .any(remains)
+            {
+                return false;
+            }
+            state.drain_cutoff = Some(state.added);
+        }
+        Some(number) <= state.drain_cutoff
     }
 
     /// Takes the first item, and releases its capacity to the next producer.
@@ -540,8 +573,9 @@ impl<T: Send + 'static> Inner<T> {
             passed_over = 0;
 
             // A worker that takes no more messages has not begun the item.
+            let number = item.number;
             let work = Work::new(item, self.clone(), Some(Worker::Actor(worker)));
-            if let Err(mut work) = pull.deliver(work) {
+            if let Err(mut work) = pull.deliver(work, number) {
                 let item = work.take_item();
                 self.release(|state| state.items.push_front(item));
             }

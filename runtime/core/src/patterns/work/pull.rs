@@ -38,8 +38,8 @@ pub(super) struct WorkerId {
 /// A worker's pending request for an item.
 pub(super) trait Pull<T: Send + 'static>: Send + Sync {
     /// Delivers the item, or returns it if the worker is known to take no more messages. After any
-    /// other failure, the item is dropped, which returns it to the queue.
-    fn deliver(self: Arc<Self>, work: Work<T>) -> Result<(), Work<T>>;
+    /// other failure, the item is dropped, which returns it to the queue. `number` is the item's.
+    fn deliver(self: Arc<Self>, work: Work<T>, number: u64) -> Result<(), Work<T>>;
 
     /// Returns whether the worker handles no messages for now, because it is about to be recycled.
     fn is_paused(&self) -> bool;
@@ -122,6 +122,9 @@ impl<T: Send + 'static> WorkQueue<T> {
                 return;
             }
             state.pulling.add(worker, || ());
+            if !cx.cell.core.is_ending() {
+                state.drain_cutoff = None;
+            }
             let key = cx.cell.core.own(pull.clone());
             pull.state.locked().resource_key = Some(key);
             state.pulls.add(worker, || pull);
@@ -193,13 +196,22 @@ struct State<M, T: Send + 'static> {
 type Make<M, T> = Box<dyn FnOnce(Work<T>) -> M + Send>;
 
 impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
-    fn deliver(self: Arc<Self>, work: Work<T>) -> Result<(), Work<T>> {
+    fn deliver(self: Arc<Self>, work: Work<T>, number: u64) -> Result<(), Work<T>> {
         let mut context = MessageContext::new();
         context.reservation = Some(ReservationGuard(self.clone()));
 
         let make = self.state.locked().make.take();
         let owner = self.owner.upgrade();
-        let owner = owner.filter(|owner| !owner.queue.is_closed() && !owner.core.is_ending());
+        let is_left = || {
+            self.queue
+                .upgrade()
+                .is_some_and(|queue| queue.is_left_to_drain(number))
+        };
+        let is_drained = owner
+            .as_ref()
+            .is_some_and(|owner| owner.core.is_in_final_drain() && is_left());
+        let is_open = |owner: &Arc<Cell<M>>| !owner.queue.is_closed() && !owner.core.is_ending();
+        let owner = owner.filter(|owner| is_drained || is_open(owner));
         let (Some(owner), Some(make)) = (owner, make) else {
             return Err(work);
         };
@@ -223,7 +235,13 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
             state.resource_key.is_none()
         };
         if !has_ended {
-            drop(owner.queue.force_push(Envelope::with(message, context)));
+            let envelope = Envelope::with(message, context);
+            if is_drained {
+                // The drain has closed the mailbox.
+                owner.replay(envelope);
+            } else {
+                drop(owner.queue.force_push(envelope));
+            }
         }
         Ok(())
     }
@@ -238,6 +256,11 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
 impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
     fn incarnation(&self) -> u64 {
         self.worker.incarnation
+    }
+
+    // The item returns to the queue when the incarnation ends.
+    fn outlasts_renewal(&self) -> bool {
+        false
     }
 
     // The run loop calls this just before it passes the message to a handler.

@@ -682,11 +682,10 @@ fn needs_no_link<M>(holder: &Holder<M>) -> bool {
     }
 }
 
-/// Returns the deadline that an ask with these terms has, which it may inherit in a handler.
+/// Returns the deadline that an ask with these terms has, which may come from its inherited context.
 pub(super) fn deadline_of(terms: &AskTerms) -> Option<Instant> {
-    if let Some(context) = &terms.context {
-        return terms.deadline.into_iter().chain(context.deadline()).min();
+    match terms.context.clone().or_else(MessageContext::inherited) {
+        Some(context) => context.deadline_of_ask(terms.deadline),
+        None => terms.deadline,
     }
-    let inherited = MessageContext::inherited().and_then(|context| context.deadline());
-    terms.deadline.into_iter().chain(inherited).min()
 }
