@@ -4,7 +4,7 @@
 //!
 //! An *entity* is an actor with a key and a stored state. It handles one *command* at a time. The
 //! command's state change, timers and messages commit together before the caller gets the reply.
-//! A command that returns `Err` commits too, unless its entity has the option `rollback_on_err`.
+//! A command that returns `Err` changes nothing.
 //! Calls to outside systems run as *activities*, which the app retries.
 //!
 //! This program charges an account after a trial of one day, and tests that in virtual time. It

@@ -42,7 +42,7 @@ pub(crate) enum Chat {
     Approving(String),
 }
 
-#[treewarden::entity(name = "chats", key = ChatKey, event = Event, snapshot_every = 100, rollback_on_err)]
+#[treewarden::entity(name = "chats", key = ChatKey, event = Event, snapshot_every = 100)]
 impl Chat {
     fn apply(&mut self, event: &Event) {
         *self = match event {

@@ -57,7 +57,7 @@ pub(crate) struct User {
     opening: u32,
 }
 
-#[treewarden::entity(name = "users", key = UserKey, rollback_on_err)]
+#[treewarden::entity(name = "users", key = UserKey)]
 impl User {
     pub(crate) fn register(&mut self, cx: &mut Context<Self>, login: String, email: String) {
         if self.status == Status::Missing {

@@ -63,7 +63,7 @@ pub(crate) async fn charge(cx: ActivityContext, order: (u64, Purchase)) -> Resul
     Ok(is_charged)
 }
 
-#[treewarden::entity(name = "orders", key = u64, event = OrderEvent, rollback_on_err)]
+#[treewarden::entity(name = "orders", key = u64, event = OrderEvent)]
 impl Order {
     pub(crate) fn apply(&mut self, event: &OrderEvent) {
         match event {

@@ -9,7 +9,7 @@ pub(crate) struct Stock {
     available: u64,
 }
 
-#[treewarden::entity(name = "stock", key = String, rollback_on_err)]
+#[treewarden::entity(name = "stock", key = String)]
 impl Stock {
     pub(crate) fn add(&mut self, quantity: u32) {
         self.available += u64::from(quantity);

@@ -9,7 +9,7 @@ pub(crate) struct Wallet {
     cents: u64,
 }
 
-#[treewarden::entity(name = "wallets", key = String, rollback_on_err)]
+#[treewarden::entity(name = "wallets", key = String)]
 impl Wallet {
     pub(crate) fn deposit(&mut self, cents: u32) {
         self.cents += u64::from(cents);

@@ -19,7 +19,7 @@ pub(crate) struct Account {
     pub(crate) credits: u64,
 }
 
-#[treewarden::entity(name = "accounts", key = u64, rollback_on_err)]
+#[treewarden::entity(name = "accounts", key = u64)]
 impl Account {
     /// Returns the number of the payment, or `None` if the balance is too low.
     pub(crate) fn pay(&mut self, cx: &mut Context<Self>, to: u64, amount: u64) -> Option<u64> {

@@ -15,7 +15,7 @@ pub(crate) enum ItemEvent {
     Taken(u32),
 }
 
-#[treewarden::entity(name = "items", key = String, event = ItemEvent, rollback_on_err)]
+#[treewarden::entity(name = "items", key = String, event = ItemEvent)]
 impl Item {
     fn apply(&mut self, event: &ItemEvent) {
         match *event {

@@ -119,7 +119,7 @@
 //!     total: u64,
 //! }
 //!
-//! #[treewarden::entity(name = "counters", key = String, rollback_on_err)]
+//! #[treewarden::entity(name = "counters", key = String)]
 //! impl Counter {
 //!     /// Returns the new total once it is stored.
 //!     pub(crate) fn add(&mut self, n: u64) -> u64 {
@@ -141,8 +141,7 @@
 //! }
 //! ```
 //!
-//! `rollback_on_err` discards the changes of a method that returns `Err`. **Without it, those changes
-//! are stored**, and the `Err` is only a reply.
+//! A method that returns `Err` changes nothing.
 //!
 //! # What to know about actors
 //!

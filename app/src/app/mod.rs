@@ -151,9 +151,9 @@ impl App {
             )));
         }
         let settings = &self.wiring.config.settings;
-        let timeout = settings.handler_timeout.map(|time| time.0);
-        let timeout = options.handler_timeout.or(timeout);
-        if timeout.is_some_and(|timeout| timeout.is_zero()) {
+        let timeout = settings.handler_timeout.0;
+        let timeout = options.handler_timeout.unwrap_or(timeout);
+        if timeout.is_zero() {
             return Err(AppError::Invalid(format!(
                 "the handler_timeout of {name} is 0; it must be positive"
             )));

@@ -25,7 +25,7 @@ impl App {
     /// `handler` is called at least once for each message, on the node that owns the sending
     /// entity. Every attempt has the same [`Delivery::key`](crate::Delivery::key). The outbox has
     /// the [default options](SenderOptions::new): 32 attempts at a time on each node, and retries
-    /// for about half a day before a message becomes a dead letter.
+    /// for about half a day before an unordered message becomes a dead letter.
     ///
     /// The name is stored with the messages, and follows the [rules for an app's
     /// name](crate::AppConfig::new).

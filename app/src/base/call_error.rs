@@ -9,7 +9,7 @@ use treewarden_runtime::http::Refusal;
 /// return it.
 ///
 /// An `Err` that the entity's method returns is a reply, and not a `CallError`. The changes of that
-/// method are stored unless the entity has the option `rollback_on_err`.
+/// method are discarded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CallError {

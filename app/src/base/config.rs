@@ -41,7 +41,7 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `session` | `"2.8s"` | how long a silent node keeps its ranges |
 /// | `fast_failover` | `false` | whether a replica [can be evicted](Self::fast_failover) soon after a crash |
 /// | `call_timeout` | `"30s"` | how long a call waits unless it has its own timeout |
-/// | `handler_timeout` | | how long a handler may run before it is cancelled |
+/// | `handler_timeout` | `"600s"` | how long a handler may run before it is cancelled |
 /// | `entity_memory_mib` | a quarter of the memory limit | the memory for active entities |
 /// | `index_cache_kib` | an eighth of the memory limit, up to 128 MiB | the memory for the index of the stored keys |
 /// | `idempotency_retention` | `"24h"` | how long an idempotency key is kept |
@@ -97,7 +97,7 @@ pub(crate) struct Settings {
     pub(crate) fast_failover: bool,
     #[serde(with = "config::time")]
     pub(crate) call_timeout: Duration,
-    pub(crate) handler_timeout: Option<Time>,
+    pub(crate) handler_timeout: Time,
     #[serde(deserialize_with = "super::config_values::mebibytes")]
     pub(crate) entity_memory_mib: Option<u64>,
     #[serde(deserialize_with = "super::config_values::kibibytes")]
@@ -158,7 +158,7 @@ impl Default for Settings {
             session: None,
             fast_failover: false,
             call_timeout: Duration::from_secs(30),
-            handler_timeout: None,
+            handler_timeout: Time(Duration::from_secs(600)),
             entity_memory_mib: None,
             index_cache_kib: None,
             idempotency_retention: Duration::from_secs(24 * 3600),
@@ -376,10 +376,9 @@ impl AppConfig {
     }
 
     /// Cancels a handler that is still waiting after this time, unless its entity type has [its own
-    /// timeout](crate::EntityOptions::handler_timeout). By default, such handlers are only
-    /// reported.
+    /// timeout](crate::EntityOptions::handler_timeout). The default is ten minutes.
     pub fn handler_timeout(mut self, timeout: Duration) -> Self {
-        self.settings.handler_timeout = Some(Time(timeout));
+        self.settings.handler_timeout = Time(timeout);
         self
     }
 

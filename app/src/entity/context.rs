@@ -227,7 +227,7 @@ impl<E: DurableEntity> Context<E> {
     /// deliveries and deletion, whether they are requested before or after this call.
     ///
     /// The caller still gets the reply, which an idempotency key keeps. A message or a timer still
-    /// counts as handled. An entity with `rollback_on_err` calls this when a method returns `Err`.
+    /// counts as handled. The `entity` macro calls this when a method returns `Err`.
     pub fn roll_back(&mut self) {
         self.draft.rolls_back = true;
     }

@@ -88,7 +88,7 @@ impl Pending {
             self.terms.is_long || attempts - earlier_failures <= OUTBOX_DELAYS_MAX;
         let is_excused = is_extra || (requested.is_some() && may_request_delay);
         let failures = earlier_failures.saturating_add(u32::from(!is_excused));
-        if cause == Cause::Permanent || failures >= self.rules.attempts_max {
+        if cause == Cause::Permanent || failures >= self.records.attempts_max(id) {
             // The queue does not know which attempts are excused, so this function applies the
             // limit. A permanent failure makes the queue give up, whatever its own count is.
             return self

@@ -92,13 +92,13 @@ struct Entry {
 pub(crate) struct Handlers {
     /// The entries by the address of their entity, which is unique to an incarnation.
     running: DashMap<usize, Entry>,
-    timeout: Option<Duration>,
+    timeout: Duration,
     pub(super) failed: AtomicU64,
     pub(super) cancelled: [AtomicU64; CANCELLATIONS.len()],
 }
 
 impl Handlers {
-    pub(super) fn new(timeout: Option<Duration>) -> Self {
+    pub(super) fn new(timeout: Duration) -> Self {
         Self {
             running: DashMap::new(),
             timeout,
@@ -216,9 +216,7 @@ impl<'a> Running<'a> {
         supervision.note_activity();
 
         // A timeout too long to represent means no deadline.
-        let deadline = handlers
-            .timeout
-            .and_then(|timeout| since.checked_add(timeout));
+        let deadline = since.checked_add(handlers.timeout);
         Ok(Self {
             handler,
             entity_type,

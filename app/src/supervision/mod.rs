@@ -68,12 +68,7 @@ pub(crate) struct EntityType {
 }
 
 impl Supervision {
-    pub(crate) fn add(
-        &mut self,
-        name: &'static str,
-        requests: Requests,
-        timeout: Option<Duration>,
-    ) {
+    pub(crate) fn add(&mut self, name: &'static str, requests: Requests, timeout: Duration) {
         let entity_type = EntityType {
             name,
             requests,

@@ -55,7 +55,7 @@ async fn run(shared: Arc<Shared>) {
                     target: "treewarden::app",
                     entity = format_args!("{name}/{}", command.key()), %command, ?elapsed,
                     "a handler has not returned and blocks its entity; use the action cancel, or \
-                     set handler_timeout"
+                     lower handler_timeout"
                 );
             }
             let mut unreadable = entity_type.unreadable.locked();

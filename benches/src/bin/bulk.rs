@@ -22,7 +22,7 @@ const UNFINISHED: i32 = 3;
 #[stored(name = "account", version = 1)]
 struct Account(u64);
 
-#[treewarden::entity(name = "accounts", key = u64, rollback_on_err)]
+#[treewarden::entity(name = "accounts", key = u64)]
 impl Account {
     pub(crate) fn open(&mut self) {}
 

@@ -31,7 +31,7 @@ pub(crate) enum Appraisal {
     Cancelled,
 }
 
-#[treewarden::entity(name = "appraisals", key = u64, rollback_on_err)]
+#[treewarden::entity(name = "appraisals", key = u64)]
 impl Appraisal {
     pub fn start(&mut self, cx: &mut Context<Self>, title: String) {
         if *self == Self::New {

@@ -43,7 +43,7 @@ pub(crate) enum Auction {
     Closed,
 }
 
-#[treewarden::entity(name = "auctions", key = u64, event = Event, rollback_on_err)]
+#[treewarden::entity(name = "auctions", key = u64, event = Event)]
 impl Auction {
     fn apply(&mut self, event: &Event) {
         *self = match *event {

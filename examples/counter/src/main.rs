@@ -13,7 +13,7 @@ struct Counter {
     total: u64,
 }
 
-#[treewarden::entity(name = "counters", key = String, rollback_on_err)]
+#[treewarden::entity(name = "counters", key = String)]
 impl Counter {
     /// Returns the new total once it is stored.
     pub(crate) fn add(&mut self, n: u64) -> u64 {

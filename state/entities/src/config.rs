@@ -31,7 +31,7 @@ impl Default for Config {
         Self {
             hosts: (2 * cores).next_power_of_two().min(HOSTS_MAX),
             queue: 256,
-            idle_after: Some(Duration::from_secs(15 * 60)),
+            idle_after: None,
             active_max: None,
             memory_max: None,
             waiting_max: 16 << 10,

@@ -105,7 +105,8 @@ impl<E: Entity> Kind<E> {
     /// Sets how long an entity may be idle before it is passivated.
     ///
     /// The check is periodic, so it can take up to a quarter longer. `None` disables passivation of
-    /// idle entities. The default is 15 minutes.
+    /// idle entities. The default is 15 minutes for persistent entities. The others are never
+    /// passivated by default, because their state would be lost.
     pub fn idle_after(mut self, idle: impl Into<Option<Duration>>) -> Self {
         self.config.idle_after = idle.into();
         self
@@ -197,9 +198,11 @@ impl<E: Entity> Kind<E> {
         self.build(None)
     }
 
-    /// Rejects keys that are too long for the journal name `KIND/KEY` when a message is sent.
+    /// Rejects keys that are too long for the journal name `KIND/KEY` when a message is sent. Stored
+    /// state survives a passivation, so this also sets the default idle time.
     #[doc(hidden)]
     pub fn with_journals(mut self) -> Self {
+        self.config.idle_after = Some(Duration::from_secs(15 * 60));
         self.config.key_max = crate::key::text_max(&self.name);
         self
     }

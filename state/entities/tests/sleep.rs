@@ -24,6 +24,14 @@ async fn idle_entity_is_passivated_and_the_next_message_activates_it() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn entity_without_stored_state_is_not_passivated_by_default() {
+    let puppets = puppets(|kind| kind).await;
+    puppets.note(1, 0).await;
+    sleep(24 * 3600 * SECOND).await;
+    assert_eq!(puppets.count(1).await, 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn entity_that_waits_or_has_a_timer_is_not_passivated() {
     let puppets = puppets(|kind| kind.idle_after(SECOND).active_max(1).hosts(1)).await;
     let release = puppets.hold(1).await;

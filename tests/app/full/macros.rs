@@ -262,7 +262,7 @@ fn mutating_method_stores_the_state_of_its_key() {
 }
 
 #[test]
-fn returned_error_is_only_a_reply_but_a_panic_stores_nothing() {
+fn neither_a_returned_error_nor_a_panic_stores_anything() {
     simulate_small(async || {
         let mut app = start::<Counter>().await;
         let counter = app.node(0).of("a");
@@ -270,7 +270,7 @@ fn returned_error_is_only_a_reply_but_a_panic_stores_nothing() {
         let crashed = AskError::CrashedWhileHandling.into();
         assert_eq!(counter.add_and_panic().await, Err(crashed));
         restart(&mut app).await;
-        assert_eq!(app.node(0).of("a").total().await, Ok(4));
+        assert_eq!(app.node(0).of("a").total().await, Ok(0));
     });
 }
 
@@ -409,7 +409,7 @@ impl Default for Judge {
     }
 }
 
-#[treewarden::entity(name = "judges", key = u8, rollback_on_err)]
+#[treewarden::entity(name = "judges", key = u8)]
 impl Judge {
     pub fn decide(&mut self, verdict: Result<u8, String>) -> &Result<u8, String> {
         self.verdict = verdict;

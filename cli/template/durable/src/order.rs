@@ -33,8 +33,8 @@ pub async fn ship(cx: ActivityContext, order: u64) -> Result<(), ActivityError> 
     Ok(())
 }
 
-// With `rollback_on_err`, a method that returns `Err` stores no change and sends no message.
-#[treewarden::entity(name = "orders", key = u64, rollback_on_err, repeatable)]
+// A method that returns `Err` stores no change and sends no message.
+#[treewarden::entity(name = "orders", key = u64, repeatable)]
 impl Order {
     /// Places the order, unless it has been placed before.
     ///

@@ -9,7 +9,7 @@ pub struct Stock {
     count: u64,
 }
 
-#[treewarden::entity(name = "stock", key = String, rollback_on_err, repeatable)]
+#[treewarden::entity(name = "stock", key = String, repeatable)]
 impl Stock {
     /// Adds items, and returns the new count once it is stored.
     pub fn add(&mut self, quantity: u32) -> u64 {

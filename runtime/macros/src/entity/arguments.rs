@@ -4,7 +4,7 @@ use std::num::NonZeroU64;
 
 use proc_macro2::{Span, TokenStream};
 use syn::{
-    Attribute, Error, Expr, Ident, LitInt, LitStr, Path, Result, Token, Type,
+    Attribute, Error, Expr, Ident, LitBool, LitInt, LitStr, Path, Result, Token, Type,
     parse::{Parse, ParseStream},
     parse_quote_spanned,
 };
@@ -15,11 +15,11 @@ use crate::{
 };
 
 const OF_ENTITY: &str = "the arguments of `entity` are `name = \"orders\"`, `key = Type`, \
-    `event = Type`, `rollback_on_err`, `snapshot_every = 100`, `snapshots = expression`, \
-    `repeatable`, `command = Name`, `client = Name` and `crate = path`";
+    `event = Type`, `rollback_on_err = false`, `snapshot_every = 100`, \
+    `snapshots = expression`, `repeatable`, `command = Name`, `client = Name` and `crate = path`";
 
-const OF_COMMAND: &str = "the arguments of `command` are `name = \"..\"`, `alias = \"..\"` and, on \
-    a parameter, `default` or `default = expression`";
+const OF_COMMAND: &str = "the arguments of `command` are `name = \"..\"`, `alias = \"..\"`, \
+    `rollback_on_err = false` and, on a parameter, `default` or `default = expression`";
 
 /// The arguments of `#[entity(..)]`. After [`Self::read`], `name` and `key` are present.
 #[derive(Default)]
@@ -27,7 +27,7 @@ pub(super) struct Arguments {
     pub(super) name: Option<LitStr>,
     pub(super) key: Option<Type>,
     pub(super) event: Option<Type>,
-    pub(super) rollback_on_err: Option<()>,
+    pub(super) rollback_on_err: Option<LitBool>,
     pub(super) repeatable: Option<()>,
     pub(super) snapshots: Option<(Span, Snapshots)>,
     pub(super) command: Option<Ident>,
@@ -81,10 +81,14 @@ impl Arguments {
             "name" => set(&mut self.name, span, text(OF_ENTITY, span, input)?),
             "key" => set(&mut self.key, span, ty()?),
             "event" => set(&mut self.event, span, ty()?),
-            "rollback_on_err" | "repeatable" if input.peek(Token![=]) => {
+            "repeatable" if input.peek(Token![=]) => {
                 Err(Error::new(span, format!("`{key}` takes no value")))
             }
-            "rollback_on_err" => set(&mut self.rollback_on_err, span, ()),
+            "rollback_on_err" => set(
+                &mut self.rollback_on_err,
+                span,
+                flag(OF_ENTITY, span, input)?,
+            ),
             "repeatable" => set(&mut self.repeatable, span, ()),
             "command" => set(&mut self.command, span, ident()?),
             "client" => set(&mut self.client, span, ident()?),
@@ -108,6 +112,15 @@ impl Arguments {
     }
 }
 
+/// Reads the value of a flag, which is `true` if it has none.
+fn flag(usage: &str, span: Span, input: ParseStream<'_>) -> Result<LitBool> {
+    if input.peek(Token![=]) {
+        value(usage, span, input, "`true` or `false`", LitBool::parse)
+    } else {
+        Ok(LitBool::new(true, span))
+    }
+}
+
 fn positive(input: ParseStream<'_>) -> Result<LitInt> {
     let number: LitInt = input.parse()?;
     number.base10_parse::<NonZeroU64>()?;
@@ -122,6 +135,7 @@ pub(super) struct Options {
     pub(super) name: Option<LitStr>,
     pub(super) aliases: Vec<LitStr>,
     pub(super) default: Option<DefaultValue>,
+    pub(super) rollback_on_err: Option<LitBool>,
 }
 
 pub(super) struct DefaultValue {
@@ -150,6 +164,11 @@ impl Options {
         match key.to_string().as_str() {
             "name" => set(&mut self.name, span, text(OF_COMMAND, span, input)?),
             "alias" => text(OF_COMMAND, span, input).map(|alias| self.aliases.push(alias)),
+            "rollback_on_err" => set(
+                &mut self.rollback_on_err,
+                span,
+                flag(OF_COMMAND, span, input)?,
+            ),
             "default" => {
                 let is_explicit = input.peek(Token![=]);
                 let expression = if is_explicit {

@@ -32,6 +32,8 @@ pub(super) struct Command {
     pub(super) reply: Option<Type>,
     /// Whether the method returns `&T` for a reply of type `T`.
     pub(super) returns_reference: bool,
+    /// Overrides the setting of the entity.
+    pub(super) rollback_on_err: Option<bool>,
 }
 
 pub(super) struct Parameter {
@@ -140,6 +142,7 @@ pub(super) fn take(
         reply: returned(&signature.output).map(|ty| reply_type(ty, entity, &mut errors)),
         returns_reference: returned(&signature.output)
             .is_some_and(|ty| behind_reference(ty).is_some() && owned(ty).is_none()),
+        rollback_on_err: options.rollback_on_err.map(|flag| flag.value),
     };
 
     // `pub` marks a command, even if the entity's type is private.
@@ -249,6 +252,10 @@ fn field(
     entity: &Type,
     errors: &mut Errors,
 ) -> Field {
+    if let Some(flag) = &options.rollback_on_err {
+        errors.at(flag, "`rollback_on_err` goes on the method");
+    }
+
     let ident = match &*input.pat {
         Pat::Ident(pat) => pat.ident.clone(),
         pat => {

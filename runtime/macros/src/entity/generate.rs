@@ -341,8 +341,13 @@ impl Entity {
             None => (quote!(#call;), quote!(false)),
             Some(ty) => {
                 let reply = local("reply", ty.span());
-                let rollback = self.arguments.rollback_on_err;
-                let rollback = rollback.map(|()| quote!(if #is_err { #cx.roll_back(); }));
+                let of_entity = self
+                    .arguments
+                    .rollback_on_err
+                    .as_ref()
+                    .map(|flag| flag.value);
+                let rolls_back = command.rollback_on_err.or(of_entity).unwrap_or(true);
+                let rollback = rolls_back.then(|| quote!(if #is_err { #cx.roll_back(); }));
                 let dereference = command.returns_reference.then(|| quote!(*));
                 let check = (command.is_mutating || rollback.is_some()).then(
                     || quote!(let #is_err = #krate::app::Returned(&#dereference #reply).is_err();),

@@ -49,11 +49,18 @@ impl DurableEntity for Counter {
                 let mut next = <Counter as Clone>::clone(self);
                 let reply = <Counter>::add(&mut next, n);
                 let is_err = Returned(&reply).is_err();
+                if is_err {
+                    cx.roll_back();
+                }
                 cx.reply_checked::<u64>(&reply);
                 cx.persist_changed(self, next, is_err);
             }
             CounterCommand::Total {} => {
                 let reply = <Counter>::total(self);
+                let is_err = Returned(&reply).is_err();
+                if is_err {
+                    cx.roll_back();
+                }
                 cx.reply_checked::<u64>(&reply);
             }
         }

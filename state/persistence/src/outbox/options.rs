@@ -28,8 +28,9 @@ impl SenderOptions {
     /// Creates the default options.
     ///
     /// The sender delivers 32 messages at once, with a timeout of 30 seconds per attempt. It makes
-    /// 100 attempts with a backoff from 1 second to 10 minutes, which takes about half a day. It
-    /// has no circuit breaker and no retry budget.
+    /// 100 attempts with a backoff from 1 second to 10 minutes, which takes about half a day. An
+    /// ordered message is retried without a limit, so that no later one passes it. The sender has no
+    /// circuit breaker and no retry budget.
     pub fn new() -> Self {
         let backoff = BackoffConfig::default()
             .first(Duration::from_secs(1))
@@ -39,7 +40,7 @@ impl SenderOptions {
         Self {
             rules: Rules {
                 concurrency: 32,
-                attempts_max: 100,
+                attempts_max: None,
                 memory: 16 << 20,
                 backoff: backoff.expect("the defaults are within their bounds"),
                 budget: None,
@@ -60,9 +61,10 @@ impl SenderOptions {
     }
 
     /// Sets the number of failed attempts, at least 1, after which a message becomes a dead letter.
-    /// Attempts are counted across restarts.
+    /// Attempts are counted across restarts. This limit also applies to ordered messages, which the
+    /// later ones then pass.
     pub fn attempts_max(mut self, attempts: u32) -> Self {
-        self.rules.attempts_max = attempts.max(1);
+        self.rules.attempts_max = Some(attempts.max(1));
         self
     }
 

@@ -29,6 +29,8 @@ const SPAN_RATIO: u64 = 4;
 /// The number of letters that are carried forward at a time.
 const CARRIED: usize = 256;
 
+/// With the default backoff, this many attempts take about half a day.
+const ATTEMPTS_DEFAULT: u32 = 100;
 /// The longest delay that a receiver can request.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(24 * 3600);
 /// An exhausted budget is asked for about this many letters per interval, however many are waiting.
@@ -39,7 +41,8 @@ const BUDGET_INTERVAL: Duration = Duration::from_millis(100);
 #[derive(Clone, Debug)]
 pub struct Rules {
     pub concurrency: usize,
-    pub attempts_max: u32,
+    /// `None` until the program sets it; see [`Queue::attempts_max`].
+    pub attempts_max: Option<u32>,
     /// The total size of the payloads that are kept in memory, in bytes. Other payloads are read
     /// from the journal when they are needed.
     pub memory: usize,
@@ -364,12 +367,22 @@ impl Queue {
         self.admitted = (self.admitted + 1).min(self.rules.concurrency);
     }
 
+    /// Returns the number of failed attempts after which a letter is given up. By default, an ordered
+    /// letter has no limit, because the later ones would then pass it.
+    pub fn attempts_max(&self, id: u64) -> u32 {
+        match self.rules.attempts_max {
+            Some(attempts) => attempts,
+            None if self.order(id).is_some() => u32::MAX,
+            None => ATTEMPTS_DEFAULT,
+        }
+    }
+
     /// Records a failed attempt, and decides whether to retry it.
     pub fn failed(&mut self, id: u64, failed: Failed, now: Instant, random: u64) -> AfterFailure {
         let letter = self.letters.get_mut(&id).expect("it is in progress");
         letter.attempts = letter.attempts.saturating_add(1);
         let attempts = letter.attempts;
-        if failed.class == Class::Permanent || attempts >= self.rules.attempts_max {
+        if failed.class == Class::Permanent || attempts >= self.attempts_max(id) {
             self.set_stage(id, Stage::Ended);
             return AfterFailure::GiveUp { attempts };
         }
@@ -567,7 +580,7 @@ mod tests {
     fn queue() -> Queue {
         Queue::new(Rules {
             concurrency: 8,
-            attempts_max: 3,
+            attempts_max: Some(3),
             memory: 1000,
             backoff: BackoffConfig::default().build().expect("valid"),
             budget: None,

@@ -318,6 +318,36 @@ async fn delivery_starts_slowly_and_respects_the_concurrency_limit() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn ordered_message_outlasts_an_outage_of_days() {
+    let store = open(&SimulatedDisk::seeded(1)).await;
+    let outbox = Outbox::new(&store, "numbers");
+    let receiver = Receiver::new();
+    let day = Duration::from_secs(24 * 3600);
+    let recovery = tokio::time::Instant::now() + 2 * day;
+    let got = receiver.clone();
+    let sender = outbox.sender("sender", move |delivery| {
+        let result = if tokio::time::Instant::now() < recovery {
+            Err(NotDelivered::transient("the receiver is down"))
+        } else {
+            got.get(&delivery);
+            Ok(())
+        };
+        async { result }
+    });
+    let tree = start(vec![sender]).await;
+    for number in [1, 2] {
+        let message = Outgoing::new(Number(number)).in_order("order 7");
+        outbox.send(message).await.expect("it is queued");
+    }
+    send(&outbox, [3]).await;
+
+    sleep(3 * day).await;
+    assert_eq!(receiver.numbers(), [1, 2]);
+    assert_eq!(outbox.dead_letters(9).await.expect("a list").len(), 1);
+    tree.shutdown().await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn dead_letters_are_listed_and_can_be_resent_or_discarded() {
     let store = open(&SimulatedDisk::seeded(1)).await;
     let outbox = Outbox::new(&store, "numbers");

@@ -63,6 +63,18 @@ fn handler_timeout_cancels_calls_and_retries_messages_and_timers() {
 }
 
 #[test]
+fn hung_handler_is_cancelled_after_ten_minutes_by_default() {
+    simulate_small(async || {
+        let (app, _) = start(1, |config| config).await;
+        let began = tokio::time::Instant::now();
+        let call = note(&app, "a", "hang").timeout(Duration::from_secs(3600));
+        assert!(is_cancelled(&call.await));
+        assert_eq!(began.elapsed().as_secs() / 60, 10);
+        assert!(notes(&app, "a").await.is_empty());
+    });
+}
+
+#[test]
 fn retries_share_the_outcome_of_the_attempt_in_progress() {
     simulate_small(async || {
         let (app, script) = start(1, |config| config).await;

@@ -90,6 +90,35 @@ fn delivery_is_repeated_after_a_crash_with_its_key_and_order() {
 }
 
 #[test]
+fn ordered_delivery_has_no_default_limit_on_its_attempts() {
+    simulate_small(async || {
+        let remote = Arc::<Remote>::default();
+        let for_app = remote.clone();
+        let build = move |app: &mut App| {
+            let delay = Duration::from_millis(5);
+            let backoff = BackoffConfig::default().first(delay).cap(delay).build()?;
+            let options = SenderOptions::new().backoff(backoff);
+            let remote = for_app.clone();
+            app.outbox_with::<Text>("texts", options, async move |delivery| {
+                remote.call(delivery).await
+            })?;
+            probes(app, &for_app.script)
+        };
+        let app: Cluster = TestCluster::start(1, build).await.unwrap();
+        remote
+            .script
+            .with(|script| script.failing.insert("1".into()));
+        let steps = ["1", "2"].map(|text| Step::DeliverInOrder(text.into()));
+        act(&app, "a", steps).await;
+
+        until("many attempts", || remote.keys("1").len() > 150).await;
+        remote.script.with(|script| script.failing.clear());
+        until("the second", || remote.script.runs("2") == 1).await;
+        assert_eq!(remote.script.with(|script| script.runs.clone()), ["1", "2"]);
+    });
+}
+
+#[test]
 fn concurrency_is_limited_across_ranges() {
     simulate_small(async || {
         let (app, remote) = start().await;

@@ -22,7 +22,7 @@ const SECOND: Duration = Duration::from_secs(1);
 #[stored(name = "item", version = 1)]
 struct Item(u64);
 
-#[treewarden::entity(name = "items", key = String, rollback_on_err)]
+#[treewarden::entity(name = "items", key = String)]
 impl Item {
     /// It declines at a total of 7, and fails at 13.
     pub fn add(&mut self, n: u64) -> Result<u64, ()> {
@@ -48,7 +48,7 @@ struct Note(String);
 #[derive(Debug, Default)]
 struct Desk(Vec<String>);
 
-#[treewarden::entity(name = "desks", key = u64, event = Note, rollback_on_err)]
+#[treewarden::entity(name = "desks", key = u64, event = Note)]
 impl Desk {
     fn apply(&mut self, note: &Note) {
         self.0.push(note.0.clone());

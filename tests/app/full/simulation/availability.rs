@@ -31,7 +31,7 @@ async fn charge(charges: &Charges) {
 #[stored(name = "counter", version = 1)]
 struct Counter(u64);
 
-#[treewarden::entity(name = "counters", key = u64, rollback_on_err)]
+#[treewarden::entity(name = "counters", key = u64)]
 impl Counter {
     pub(crate) fn add(&mut self) -> u64 {
         self.0 += 1;

@@ -37,7 +37,7 @@ impl Seat {
 #[stored(name = "guest", version = 1)]
 struct Guest(Vec<String>);
 
-#[treewarden::entity(name = "guests", key = u64, rollback_on_err)]
+#[treewarden::entity(name = "guests", key = u64)]
 impl Guest {
     pub fn note(&mut self, text: String) {
         self.0.push(text);

@@ -52,7 +52,7 @@ pub struct Trip {
     pub cents: u64,
 }
 
-#[treewarden::entity(name = "trips", key = u64, rollback_on_err)]
+#[treewarden::entity(name = "trips", key = u64)]
 impl Trip {
     pub fn place(&mut self, cx: &mut Context<Self>, customer: Customer, cents: u64) {
         if self.stage == Stage::New {

@@ -197,6 +197,7 @@ impl Room {
         self.online
     }
 
+    #[command(rollback_on_err = false)]
     pub fn knock(&mut self) -> Result<(), u64> {
         self.online += 1;
         Err(self.online)

@@ -10,7 +10,7 @@ type Outcome = Result<(), String>;
 #[stored(name = "account", version = 1)]
 struct Account(u64);
 
-#[treewarden::entity(name = "accounts", key = u8)]
+#[treewarden::entity(name = "accounts", key = u8, rollback_on_err = false)]
 impl Account {
     pub fn withdraw(&mut self, n: u64) -> Outcome {
         self.0 = self.0.checked_sub(n).ok_or("no funds")?;
@@ -62,7 +62,7 @@ async fn explicit_persist_is_stored_unless_it_conflicts_with_self() {
 #[stored(name = "wallet", version = 1)]
 struct Wallet(u64);
 
-#[treewarden::entity(name = "wallets", key = u8, rollback_on_err)]
+#[treewarden::entity(name = "wallets", key = u8)]
 impl Wallet {
     /// Changes the state, and leaves one entry in each queue.
     pub fn act(&mut self, cx: &mut Context<Self>, name: String, outcome: Outcome) -> Outcome {
@@ -76,6 +76,12 @@ impl Wallet {
     pub fn close(&self, cx: &mut Context<Self>) -> Outcome {
         cx.delete();
         Err("not empty".into())
+    }
+
+    #[command(rollback_on_err = false)]
+    pub fn count_failure(&mut self) -> Outcome {
+        self.0 += 1;
+        Err("wrong password".into())
     }
 
     pub fn wake(&self) {}
@@ -115,10 +121,18 @@ async fn rollback_on_err_discards_the_state_and_all_effects() {
     }
 }
 
+#[tokio::test]
+async fn command_without_a_rollback_keeps_its_changes() {
+    let dir = temp_dir();
+    let (_service, wallets) = start::<Wallet>(&dir).await;
+    wallets.of(1).count_failure().await.unwrap().unwrap_err();
+    assert_eq!(wallets.of(1).total().await, Ok(1));
+}
+
 #[derive(Default)]
 struct Book;
 
-#[treewarden::entity(name = "books", key = u8, event = Account, rollback_on_err)]
+#[treewarden::entity(name = "books", key = u8, event = Account)]
 impl Book {
     fn apply(&mut self, _: &Account) {}
 
