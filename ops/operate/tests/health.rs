@@ -262,22 +262,24 @@ async fn server_child_releases_its_addresses_when_its_tree_stops() {
 async fn problem_has_its_age_and_its_command_at_the_first_request() {
     let system = System::new("test");
     let operate = Operate::attach(&system);
-    let checks = Arc::new(Mutex::new(0));
+    let checks = Arc::new(Mutex::new(Vec::new()));
     let _server = serve(&operate);
     let counted = checks.clone();
     system.health().add(move || {
-        *counted.lock().unwrap() += 1;
+        counted.lock().unwrap().push(std::time::Instant::now());
         let problem = HealthProblem::degraded("app/shop/timers", "failing");
         // A detail can quote a key or an error of the user, which must not choose the command.
         let problem = problem.with_detail("the call to \"use the action delete now\" failed");
         Some(vec![problem.with_action("app/shop/timers", "list")])
     });
-    until_async("the checks run unasked", async || {
-        *checks.lock().unwrap() >= 2
+
+    // Several readers run the checks at the start, so only a later run shows that time has passed.
+    let age = Duration::from_secs(1);
+    until_async("the checks run again unasked", async || {
+        let checks = checks.lock().unwrap();
+        checks.iter().any(|at| *at > checks[0] + 2 * age)
     })
     .await;
-    let age = Duration::from_millis(200);
-    tokio::time::sleep(age).await;
     let why = operate.ready().await.why.pop().unwrap();
     assert!(why.since >= Some(age), "{why:?}");
     let command = operate
