@@ -193,10 +193,8 @@ pub(crate) fn call<'a>(
 fn context_of(shared: &Shared, options: &CallOptions) -> (MessageContext, Instant) {
     let inherited = MessageContext::inherited().unwrap_or_default();
     let own = deadline(options.timeout.unwrap_or(shared.call_timeout));
-    // A command that has started commits even after its deadline, so its calls must still work.
     let deadline = inherited
         .deadline()
-        .filter(|_| !is_in_handler())
         .map_or(own, |deadline| deadline.min(own));
     let criticality = options.criticality.unwrap_or(inherited.criticality());
     let context = inherited
