@@ -273,7 +273,8 @@ impl Child {
     }
 
     /// Sets whether an actor handles its queued messages before a final stop, while it rejects new
-    /// ones. The deadline of [`shutdown`](Self::shutdown) still applies. The default is `true`.
+    /// ones. The deadline of [`shutdown`](Self::shutdown) still applies. The default is `true`,
+    /// except in singletons and kept items, where a drain could overlap with a successor.
     ///
     /// An actor that is stopped for a restart does not drain. Its mailbox stays open, and the next
     /// incarnation handles it.

@@ -40,7 +40,7 @@ pub struct Supervisor {
     pub(crate) children: Vec<Child>,
     /// The factory for more children, if the children are identical.
     pub(crate) equal: Option<Equal>,
-    /// If this is `false`, it also applies to all subtrees.
+    /// Whether actors without a `drain` setting drain. A value of `false` also applies to subtrees.
     pub(crate) drains_by_default: bool,
     /// Overrides from the external configuration. Only a root has them.
     pub(crate) tune: Option<Arc<dyn Tune>>,
@@ -219,7 +219,7 @@ impl Supervisor {
     }
 
     /// Declares that the children do not depend on each other. They then stop concurrently, and the
-    /// default intensity applies to each of them.
+    /// default intensity grows with their number.
     pub(crate) fn of_independent_children(mut self) -> Self {
         self.flags.intensity_grows = true;
         self.flags.stop_together = true;

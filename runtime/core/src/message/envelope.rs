@@ -92,7 +92,7 @@ impl<M> From<M> for Envelope<M> {
 #[derive(Default)]
 pub struct MessageContext {
     deadline: Option<Instant>,
-    /// Whether this is the context of a handler, whose request had a deadline.
+    /// Whether a handler has inherited this context from a message that had a deadline.
     had_deadline: bool,
     criticality: Criticality,
     attempt: u32,

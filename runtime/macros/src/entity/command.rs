@@ -253,7 +253,8 @@ fn field(
     errors: &mut Errors,
 ) -> Field {
     if let Some(flag) = &options.rollback_on_err {
-        errors.at(flag, "`rollback_on_err` goes on the method");
+        let what = "`rollback_on_err` does not apply to a parameter; move it to the method";
+        errors.at(flag, what);
     }
 
     let ident = match &*input.pat {

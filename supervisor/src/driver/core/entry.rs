@@ -37,8 +37,9 @@ pub(crate) struct ChildEntry {
     pub(crate) is_watched: bool,
     /// The exit reason of an overdue incarnation. Kept until it is reported.
     pub(super) late_exit: Option<Box<ExitReason>>,
+    /// Whether the actor also drains when it is stopped for a restart.
     pub(super) always_drains: bool,
-    /// Whether the latest incarnation has got a stop in which an actor may drain.
+    /// Whether the stop of the latest incarnation has allowed a drain.
     pub(super) may_drain: bool,
     /// Whether the child has been reported as unfinished since its last start.
     pub(super) is_reported: bool,

@@ -13,7 +13,7 @@ pub struct TaskHandle {
 
 impl TaskHandle {
     /// Drops the task at its next await point. Its result reaches no handler from now on, even if
-    /// it is already queued.
+    /// it is already queued. Such a result becomes a dead letter with the reason `Stale`.
     pub fn cancel(&self) {
         self.task.cancel();
     }

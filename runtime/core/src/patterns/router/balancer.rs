@@ -219,6 +219,7 @@ impl Balancer {
             random: mix(self.seed ^ mix(turn)),
             key,
         };
+
         let mut candidates = TargetCandidates {
             targets,
             is_excepted,
@@ -232,12 +233,16 @@ impl Balancer {
             decay: self.decay(),
             now: OnceCell::new(),
         };
+
+        // A router that stays near uses the other targets only if no near one is eligible.
         if candidates.near_alone {
             if let Some(near) = choose(self.routing, draw, &candidates) {
                 return Some(near);
             }
             candidates.near_alone = false;
         }
+
+        // Each tier uses the same draw, so that a round robin advances once for each message.
         choose(self.routing, draw, &candidates)
             .or_else(|| {
                 candidates.tier = fallback(targets);

@@ -38,7 +38,9 @@ pub(super) struct WorkerId {
 /// A worker's pending request for an item.
 pub(super) trait Pull<T: Send + 'static>: Send + Sync {
     /// Delivers the item, or returns it if the worker is known to take no more messages. After any
-    /// other failure, the item is dropped, which returns it to the queue. `number` is the item's.
+    /// other failure, the item is dropped, which returns it to the queue.
+    ///
+    /// `number` is the item's position among all items that were added to the queue.
     fn deliver(self: Arc<Self>, work: Work<T>, number: u64) -> Result<(), Work<T>>;
 
     /// Returns whether the worker handles no messages for now, because it is about to be recycled.
