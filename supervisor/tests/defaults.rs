@@ -232,8 +232,41 @@ async fn producer_does_not_keep_the_last_worker_from_stopping() {
     tokio::spawn(async move { while producer.push(0).await.is_ok() {} });
 
     let report = tree.shutdown().await;
-    assert!(report.is_clean(), "{report}");
+    assert!(report.stalled.is_empty(), "{report}");
     assert!(queue.counts().done >= 100, "{queue:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn shutdown_that_leaves_jobs_in_a_queue_is_not_clean() {
+    type Interruption = fn(&Tree);
+    let interruptions: [(Interruption, Duration); 2] = [
+        (
+            |tree| actor(tree, "sibling").try_tell(Order::Fail).unwrap(),
+            MILLISECOND,
+        ),
+        (
+            |tree| tree.actor::<Work<u32>>("worker").unwrap().stop(),
+            SECOND,
+        ),
+    ];
+    for (interrupt, pause) in interruptions {
+        // Only the worker's factory owns the queue, so the queue is dropped during the shutdown.
+        let queue = WorkQueue::new(10);
+        (0..10).for_each(|job| queue.try_push(job).unwrap());
+        let worker = Child::actor("worker", move |_| ready(Ok(Puller(queue.clone()))));
+        let children = [
+            worker.backoff(Backoff::constant(HOUR)),
+            puppet("sibling", &Log::default()),
+        ];
+        let tree = start(Supervisor::one_for_all("app").children(children)).await;
+        sleep(MILLISECOND).await;
+
+        // The shutdown meets the worker in its stop for the group, or in its backoff.
+        interrupt(&tree);
+        sleep(pause).await;
+        let report = tree.shutdown().await;
+        assert_eq!(report.unfinished, ["/app/worker".into()], "{report}");
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -226,7 +226,8 @@ impl HostHandle {
         self.target.close();
     }
 
-    /// Returns whether messages are queued or stashed.
+    /// Returns whether messages are queued or stashed, or wait in a work queue of this actor that
+    /// has no worker left.
     pub fn has_messages(&self) -> bool {
         self.target.has_messages()
     }
@@ -466,7 +467,7 @@ impl<M: Send + 'static> Hosted for Cell<M> {
     }
 
     fn has_messages(&self) -> bool {
-        !self.queue.is_empty() || self.has_stashed()
+        !self.queue.is_empty() || self.has_stashed() || self.core.has_unattended_work()
     }
 
     fn discard_queue(&self, reason: DeadLetterReason) {

@@ -18,7 +18,10 @@ use std::{
     collections::HashSet,
     ops::{Deref, DerefMut},
     ptr,
-    sync::{Arc, MutexGuard, atomic::Ordering},
+    sync::{
+        Arc, MutexGuard,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use slab::Slab;
@@ -87,6 +90,9 @@ struct ColderState {
     /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor,
     /// and for each subscription to a cluster topic.
     intakes: Vec<Arc<intake::Signal>>,
+    /// A signal of each work queue from which any incarnation has pulled. It is set while that queue
+    /// has items but no worker.
+    work_queues: Vec<Arc<AtomicBool>>,
     /// When the run loop last parked, and how many messages it had taken by then.
     idle: Option<(Instant, u64)>,
     /// A pending failure request: the incarnation number and the failure.
@@ -451,6 +457,25 @@ impl Core {
         for (_, resource) in resources {
             resource.end();
         }
+    }
+
+    /// Records that the actor pulls from the work queue with this signal.
+    pub(crate) fn note_work_queue(&self, is_unattended: &Arc<AtomicBool>) {
+        let mut cold = self.make_cold();
+        let queues = &mut cold.colder().work_queues;
+        // Only a queue that still exists, or has lost items, is of interest.
+        queues.retain(|other| Arc::strong_count(other) > 1 || other.load(Ordering::Acquire));
+        if !queues.iter().any(|other| Arc::ptr_eq(other, is_unattended)) {
+            queues.push(is_unattended.clone());
+        }
+    }
+
+    /// Returns whether a work queue from which the actor has pulled has items but no worker.
+    pub(crate) fn has_unattended_work(&self) -> bool {
+        let cold = self.cold();
+        let colder = cold.as_ref().and_then(|cold| cold.colder.as_ref());
+        let mut queues = colder.into_iter().flat_map(|colder| &colder.work_queues);
+        queues.any(|is_unattended| is_unattended.load(Ordering::Acquire))
     }
 
     /// Registers a resource that ends with the incarnation, and returns its key.

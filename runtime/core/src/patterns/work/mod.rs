@@ -22,7 +22,10 @@ use std::{
     fmt,
     future::poll_fn,
     pin::pin,
-    sync::{Arc, Mutex, Weak},
+    sync::{
+        Arc, Mutex, Weak,
+        atomic::{AtomicBool, Ordering},
+    },
     task::{Poll, Waker, ready},
 };
 
@@ -133,6 +136,9 @@ struct State<T> {
     /// The items that each running actor may still hold, in case the watchdog abandons it.
     received: HashMap<WorkerId, Vec<Received<T>>>,
     has_task_workers: bool,
+    /// Whether items are queued although no worker runs. The addresses of the workers share it, so
+    /// that a shutdown can report those items even if the queue has been dropped.
+    is_unattended: Arc<AtomicBool>,
     /// The number of items that have been added.
     added: u64,
     /// The value of `added` when the last workers began to drain. They take no later item, so that a
@@ -149,6 +155,13 @@ struct State<T> {
 }
 
 impl<T> State<T> {
+    /// Updates `is_unattended`, after items were queued or the workers have changed.
+    fn review_workers(&self) {
+        let has_workers = self.has_task_workers || self.workers.len() > 0;
+        let is_unattended = !has_workers && !self.items.is_empty();
+        self.is_unattended.store(is_unattended, Ordering::Release);
+    }
+
     fn is_over(&self) -> bool {
         self.is_closed && self.items.is_empty() && self.held == 0
     }
@@ -232,6 +245,7 @@ impl<T: Send + 'static> WorkQueueBuilder<T> {
                     workers: InsertionMap::default(),
                     received: HashMap::new(),
                     has_task_workers: false,
+                    is_unattended: Arc::default(),
                     added: 0,
                     drain_cutoff: None,
                     held: 0,
@@ -390,7 +404,9 @@ impl<T: Send + 'static> WorkQueue<T> {
             available.as_mut().enable();
             {
                 let mut state = inner.state.locked();
-                state.has_task_workers = true;
+                if !std::mem::replace(&mut state.has_task_workers, true) {
+                    state.review_workers();
+                }
                 if let Some(item) = inner.take(&mut state) {
                     return Some(Work::new(item, inner.clone(), Worker::current_task()));
                 }
@@ -455,6 +471,7 @@ impl<T: Send + 'static> Inner<T> {
             has_room,
             crashed_with: None,
         });
+        state.review_workers();
         drop(state);
         self.give_out();
         Ok(())
@@ -592,6 +609,7 @@ impl<T: Send + 'static> Inner<T> {
         let mut state = self.state.locked();
         state.held -= 1;
         settle(&mut state);
+        state.review_workers();
         self.finish_if_over(&mut state);
     }
 

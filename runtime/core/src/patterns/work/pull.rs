@@ -130,11 +130,16 @@ impl<T: Send + 'static> WorkQueue<T> {
             let key = cx.cell.core.own(pull.clone());
             pull.state.locked().resource_key = Some(key);
             state.pulls.add(worker, || pull);
+            let is_first_pull = !state.workers.contains(worker);
             state.workers.add(worker, || {
                 let queue = Arc::downgrade(&self.inner);
                 cx.cell.core.own(Arc::new(Membership { queue, worker }));
                 Arc::downgrade(&cx.cell) as _
             });
+            if is_first_pull {
+                cx.cell.core.note_work_queue(&state.is_unattended);
+                state.review_workers();
+            }
         }
 
         // An item may already be queued. `give_out` takes the lock itself, and runs `message`
@@ -157,6 +162,7 @@ impl<T: Send + 'static> Resource for Membership<T> {
         let mut state = queue.state.locked();
         let owner = state.workers.remove(self.worker);
         let received = state.received.remove(&self.worker);
+        state.review_workers();
         drop(state);
 
         let owner = owner.as_ref().and_then(Weak::upgrade);
