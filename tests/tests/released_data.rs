@@ -24,6 +24,11 @@ const STEPS_RELEASES: [&str; 2] = ["0.1.6", "0.1.7"];
 
 const NODE: &str = env!("CARGO_BIN_EXE_test_node");
 
+/// Selects the releases of a test that takes about a minute for each. The nightly run has all.
+fn latest_or_all<'a>(releases: &'a [&'a str]) -> &'a [&'a str] {
+    treewarden_test_support::soak(&releases[releases.len() - 1..], releases)
+}
+
 /// Unpacks the samples with these names into one directory for each release.
 fn unpack(samples: &[&str]) -> Vec<TempDir> {
     unpack_of(&RELEASES, samples)
@@ -133,7 +138,7 @@ async fn released_regions_open_and_converge() {
 
 #[test]
 fn released_voters_volumes_and_ranges_open() {
-    for dir in unpack(&["cluster"]) {
+    for dir in unpack_of(latest_or_all(&RELEASES), &["cluster"]) {
         cluster::verify(&dir.path().join("cluster"), NODE).unwrap();
     }
 }
@@ -181,8 +186,13 @@ fn released_service_backups_restore() {
 fn verify_jobs(deployment: Deployment) {
     let name = jobs::name(deployment);
     // The first of these releases has no replicas.
-    let first = usize::from(deployment == Deployment::Replicas);
-    for dir in unpack_of(&JOBS_RELEASES[first..], &[&name]) {
+    let all = &JOBS_RELEASES[usize::from(deployment == Deployment::Replicas)..];
+    let releases = match deployment {
+        Deployment::Directory => all,
+        _ => latest_or_all(all),
+    };
+
+    for dir in unpack_of(releases, &[&name]) {
         let sample = dir.path().join(&name);
         if deployment.has_database() && server::programs().is_none() {
             treewarden_test_support::skip("PostgreSQL");
@@ -223,7 +233,7 @@ fn released_inbox_exports_and_requests_continue() {
     if server::programs().is_none() {
         return treewarden_test_support::skip("PostgreSQL");
     }
-    for dir in unpack_of(&SQL_RELEASES, &[sql::NAME]) {
+    for dir in unpack_of(latest_or_all(&SQL_RELEASES), &[sql::NAME]) {
         sql::verify(&dir.path().join(sql::NAME), NODE).unwrap();
     }
 }
