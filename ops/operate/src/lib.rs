@@ -35,6 +35,10 @@
 //! - `webhook` sends [alerts] to a URL.
 //! - `api-client` is internal. It adds the HTTP client of the `treewarden` command.
 //!
+#![doc = include_str!("health/conditions.md")]
+//!
+#![doc = include_str!("page/dashboard.md")]
+//!
 #![doc = include_str!("http/api.md")]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]

@@ -112,7 +112,8 @@ impl Listen {
     /// Serves the dashboard over TLS, with the certificate and key in these PEM files.
     ///
     /// Clients with the [token](Self::token) can then run actions from other machines. The
-    /// certificate must be valid for one of the [hosts](Self::host). The files are read once.
+    /// certificate must be valid for one of the [hosts](Self::host). After a change of the files,
+    /// the server reloads them at its next connection.
     ///
     /// ```no_run
     /// # use std::net::SocketAddr;

@@ -29,6 +29,11 @@
 //!
 //! The level of a module or a subtree of actors can be [changed](Logs::change) temporarily at run
 //! time. Operators can do that too, once the logger is [registered](Logs::register).
+//!
+//! A search by `treewarden.path` with `/*` appended finds a subtree. If you add the layer to your
+//! own subscriber, call [`Logs::flush`] before the program exits.
+//!
+#![doc = include_str!("messages.md")]
 
 mod filter;
 mod install;

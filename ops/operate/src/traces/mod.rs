@@ -13,6 +13,8 @@
 //! fields.
 //!
 #![doc = include_str!("propagation.md")]
+//!
+#![doc = include_str!("collectors.md")]
 
 mod context;
 mod layer;
