@@ -66,6 +66,8 @@ const NAME_BYTES_MAX: usize = 48;
 /// | `log` | `info` | the log levels |
 ///
 /// Only [`App::run`](crate::App::run) uses `listen` and the settings after it.
+///
+#[doc = include_str!("../../docs/deployments.md")]
 #[must_use = "pass it to App::open"]
 pub struct AppConfig {
     pub(crate) name: String,

@@ -32,7 +32,6 @@ pages! {
     leases: "concepts/leases.md",
     monitoring: "operations/monitoring.md",
     outbox: "concepts/outbox.md",
-    operations_backup: "operations/backup.md",
     overload: "concepts/overload.md",
     partitions: "concepts/partitions.md",
     patterns: "guides/patterns.md",

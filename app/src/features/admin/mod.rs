@@ -32,6 +32,8 @@ use crate::supervision::requests_of;
 pub use treewarden_entities::admin::{AdminError, EventPage, KeyPage, StoredEvent};
 
 /// The operations on all stored data of an app. Clones are cheap.
+///
+#[doc = include_str!("../../../docs/admin.md")]
 #[derive(Clone)]
 pub struct Admin {
     pub(crate) shared: Arc<Shared>,

@@ -19,6 +19,8 @@
 //! # }
 //! ```
 //!
+#![doc = include_str!("archives.md")]
+//!
 #![doc = include_str!("resources.md")]
 
 mod ages;
