@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use tokio::time::Instant;
+use treewarden_base::log_limit::LogLimit;
 use treewarden_membership::swim::NodeId;
 
 use super::frame::Refusal;
@@ -17,34 +17,10 @@ use super::frame::Refusal;
 /// The shortest time between two warnings about the same problem.
 pub(crate) const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Limits a warning to one for each message type in a [`WARNING_INTERVAL`], so that a frequent type
-/// does not hide the others.
-#[derive(Default)]
-pub(crate) struct WarningLimit {
-    /// A program has few message types, and their names are constants.
-    recent: Vec<Warned>,
-}
-
-struct Warned {
-    message_type: &'static str,
-    at: Instant,
-}
-
-impl WarningLimit {
-    /// Returns whether the caller should log its warning now.
-    pub(crate) fn admits(&mut self, message_type: &'static str) -> bool {
-        let recent = &mut self.recent;
-        recent.retain(|warned| warned.at.elapsed() < WARNING_INTERVAL);
-        if recent
-            .iter()
-            .any(|warned| warned.message_type == message_type)
-        {
-            return false;
-        }
-        let at = Instant::now();
-        recent.push(Warned { message_type, at });
-        true
-    }
+/// Returns a limit of one warning for each message type, so that a frequent type does not hide the
+/// others.
+pub(crate) const fn warning_limit() -> LogLimit<&'static str> {
+    LogLimit::new(1, WARNING_INTERVAL)
 }
 
 /// A counter of a node's links.

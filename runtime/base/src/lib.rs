@@ -41,6 +41,8 @@ pub mod lease;
 #[doc(hidden)]
 pub mod local;
 #[doc(hidden)]
+pub mod log_limit;
+#[doc(hidden)]
 pub mod plural;
 #[doc(hidden)]
 pub mod random;

@@ -4,28 +4,29 @@
 //! for each would bury its cause.
 
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use treewarden_base::env::{self, PerProcess};
+use treewarden_base::log_limit;
 use treewarden_base::sync::MutexExt;
 
 /// A call site writes this many lines in each period.
 const LINES_MAX: u64 = 3;
 const PERIOD: Duration = Duration::from_secs(10);
 
-/// The start of the current period, and the number of lines in it.
-#[derive(Default)]
-pub(crate) struct LogPeriod(Mutex<Option<(Instant, u64)>>);
+/// The lines of the current period.
+pub(crate) struct LogPeriod(Mutex<log_limit::LogLimit<()>>);
+
+impl Default for LogPeriod {
+    fn default() -> Self {
+        Self(log_limit::LogLimit::new(LINES_MAX, PERIOD).into())
+    }
+}
 
 impl LogPeriod {
     /// Counts a line, and returns how many more this period allows, or `None` above the limit.
     pub(crate) fn admit(&self) -> Option<u64> {
-        let mut period = self.0.locked();
-        let now = env::now();
-        period.take_if(|(started, _)| now - *started >= PERIOD);
-        let (_, lines) = period.get_or_insert((now, 0));
-        *lines += 1;
-        LINES_MAX.checked_sub(*lines)
+        LINES_MAX.checked_sub(self.0.locked().count((), env::now()))
     }
 }
 

@@ -4,19 +4,16 @@
 //! is logged at each power of ten, with the first warning of the next period, and when the tree
 //! ends. This needs no timer. Events and counters are not limited.
 
-use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
 use tokio::time::Instant;
+use treewarden_base::log_limit::LogLimit;
 use treewarden_base::sync::MutexExt;
 
 const PERIOD: Duration = Duration::from_secs(60);
 /// The number of warnings of one kind that are logged in each period.
 const LOGGED_MAX: u64 = 10;
-/// The number of kinds that are counted in each period. A further kind replaces those that have
-/// not repeated. If all have, it is always logged.
-const KINDS_MAX: usize = 256;
 
 /// Returns a path without the numbers that tell children of one name apart.
 pub(crate) fn without_numbers(path: &str) -> String {
@@ -28,14 +25,12 @@ pub(crate) fn without_numbers(path: &str) -> String {
 }
 
 /// The recent warnings of one tree.
-#[derive(Default)]
-pub(crate) struct Repeats(Mutex<Period>);
+pub(crate) struct Repeats(Mutex<LogLimit<Kind>>);
 
-#[derive(Default)]
-struct Period {
-    /// The time of the first warning. All kinds share one period.
-    since: Option<Instant>,
-    counts: BTreeMap<Kind, u64>,
+impl Default for Repeats {
+    fn default() -> Self {
+        Self(Mutex::new(LogLimit::new(LOGGED_MAX, PERIOD)))
+    }
 }
 
 /// The warnings that are counted together.
@@ -63,36 +58,17 @@ fn is_power_of_ten(count: u64) -> bool {
     count == 10_u64.pow(count.ilog10())
 }
 
-impl Period {
-    /// Counts a warning, and returns the count of its kind.
-    fn count(&mut self, kind: &Kind) -> u64 {
-        self.since.get_or_insert_with(Instant::now);
-        if let Some(count) = self.counts.get_mut(kind) {
-            *count += 1;
-            return *count;
-        }
-
-        if self.counts.len() == KINDS_MAX {
-            self.counts.retain(|_, count| *count > 1);
-        }
-        if self.counts.len() < KINDS_MAX {
-            self.counts.insert(kind.clone(), 1);
-        }
-        1
-    }
-}
-
 impl Repeats {
     /// Counts a warning, and returns whether the caller should log it.
     pub(crate) fn admit(&self, path: &str, what: &'static str) -> bool {
-        let since = self.0.locked().since;
-        if since.is_some_and(|since| since.elapsed() >= PERIOD) {
+        let now = Instant::now().into_std();
+        if self.0.locked().has_expired(now) {
             self.summarize();
         }
 
         let path = without_numbers(path);
         let kind = Kind { path, what };
-        let count = self.0.locked().count(&kind);
+        let count = self.0.locked().count(kind.clone(), now);
 
         // A subscriber is the user's code, so it runs outside the lock.
         if is_power_of_ten(count) {
@@ -103,8 +79,9 @@ impl Repeats {
 
     /// Logs the counts that have not been logged yet, and begins a new period.
     pub(crate) fn summarize(&self) {
-        let period = std::mem::take(&mut *self.0.locked());
-        for (kind, count) in period.counts {
+        let omitted = self.0.locked().end_period();
+        for (kind, omitted) in omitted {
+            let count = LOGGED_MAX + omitted;
             if !is_power_of_ten(count) {
                 kind.log(count);
             }

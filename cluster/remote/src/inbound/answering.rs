@@ -6,6 +6,7 @@ use std::sync::{
 };
 
 use tokio::sync::Notify;
+use treewarden_base::log_limit::LogLimit;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
     AskError,
@@ -28,7 +29,7 @@ use crate::{
         pipe::{HasQueue, Pipe},
         queue::Queue,
     },
-    counters::{InHand, LinkCount, LinkCounters, WarningLimit},
+    counters::{InHand, LinkCount, LinkCounters, warning_limit},
     credit::Window,
     frame::{FRAGMENT_BYTES, Frame, NoAnswer, SHARED_CHANNEL},
     message::error_to_wire,
@@ -46,7 +47,7 @@ pub(crate) struct Answering {
     site: Site,
     /// It is dropped with the link, which marks the link's replies as abandoned.
     asker: Arc<()>,
-    undecodable_warnings: Mutex<WarningLimit>,
+    undecodable_warnings: Mutex<LogLimit<&'static str>>,
     window: Window,
     /// The largest message that this node accepts, in bytes.
     pub(super) message_bytes_max: usize,
@@ -84,7 +85,7 @@ impl Answering {
             exposures: environment.exposures.clone(),
             site: environment.site,
             asker: Arc::default(),
-            undecodable_warnings: Mutex::default(),
+            undecodable_warnings: Mutex::new(warning_limit()),
             window: config.window,
             message_bytes_max: config.message_bytes_max,
             answer_bytes_max: message_bytes_max,
@@ -129,7 +130,8 @@ impl Answering {
         message_type: &'static str,
         error: &CodecError,
     ) {
-        if !self.undecodable_warnings.locked().admits(message_type) {
+        let now = tokio::time::Instant::now().into_std();
+        if !self.undecodable_warnings.locked().admits(message_type, now) {
             return;
         }
 

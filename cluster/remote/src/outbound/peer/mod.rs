@@ -696,7 +696,8 @@ impl Peer {
         };
         let key = state.channel(slot).key.clone();
 
-        if state.undecodable_warnings.admits(key.message) {
+        let now = tokio::time::Instant::now().into_std();
+        if state.undecodable_warnings.admits(key.message, now) {
             drop(state);
             tracing::warn!(
                 node = %self.id, receiver = &*key.name, message_type = key.message,

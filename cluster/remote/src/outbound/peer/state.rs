@@ -8,6 +8,7 @@ use std::{
 
 use tokio::time::Instant;
 use treewarden_base::env::HashMap;
+use treewarden_base::log_limit::LogLimit;
 use treewarden_runtime::AskError;
 
 use super::{
@@ -24,7 +25,7 @@ use crate::{
         large::{LargeIn, LargeKey},
         queue::Queue,
     },
-    counters::WarningLimit,
+    counters::warning_limit,
     credit::SendCredit,
     error::RemoteAskError,
     frame::{FRAGMENT_BYTES, Frame, SHUTDOWN_CHANNEL, WireContext},
@@ -72,7 +73,7 @@ pub(super) struct State {
     pub(super) monitors: HashMap<u64, Arc<MonitorInbox>>,
     /// The number of checks since the first ask or dial that no reply has followed.
     pub(super) silence: Option<u8>,
-    pub(super) undecodable_warnings: WarningLimit,
+    pub(super) undecodable_warnings: LogLimit<&'static str>,
     /// Set during a flush. It collects the tells of links that are lost in the meantime.
     pub(super) flush: Option<Unconfirmed>,
     /// The number of announced leaves of the other node that are in effect.
@@ -165,7 +166,7 @@ impl State {
             answers: LargeIn::new(),
             monitors: HashMap::default(),
             silence: None,
-            undecodable_warnings: WarningLimit::default(),
+            undecodable_warnings: warning_limit(),
             flush: None,
             leaves: 0,
             read_at_shutdown: None,
