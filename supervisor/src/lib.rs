@@ -165,11 +165,10 @@ pub use child::{GroupKilled, Output, Process, ProcessFailed};
 pub use error::{GaveUp, SiblingError, StartError, SupervisorError, TreeFailed};
 pub use events::report::{ShutdownReport, Stall, TreeEvent};
 pub use machine::{
-    AdminError, AutoShutdown, Backoff, Changed, ChildCounts, ChildInfo, ChildKey, ChildRole, Due,
-    Escalation, Exceeded, Limit, QueueFate, Report, Resolution, Restart, Shutdown, SpecError,
-    Status, Target,
+    AdminError, AutoShutdown, Backoff, ChildCounts, ChildInfo, ChildKey, ChildRole, Escalation,
+    Exceeded, Limit, QueueFate, Report, Resolution, Restart, Shutdown, SpecError, Status, Target,
 };
-pub use policy::{Need, Recycle};
+pub use policy::{Due, Need, Recycle};
 pub use pool::partition::{PartitionSupervisor, Partitions};
 pub use pool::{Autoscale, Pool, Workers};
 #[cfg(feature = "signal")]

@@ -109,7 +109,7 @@ async fn stop_says_whether_a_failure_of_a_sibling_ends_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn restart_succeeds_if_the_group_starts_the_child_first() {
+async fn restart_completes_before_a_group_restart_that_arrives_during_it() {
     let log = Log::default();
     let app = Supervisor::one_for_all("app").children([puppet("a", &log), puppet("b", &log)]);
     let tree = app.start(&system()).await.unwrap();
@@ -123,7 +123,8 @@ async fn restart_succeeds_if_the_group_starts_the_child_first() {
     };
     let (outcome, ()) = tokio::join!(restart.act(ActionOrder::by("eve")), fail);
     outcome.unwrap();
-    assert_eq!(actor(&tree, "b").incarnation(), 2);
+    settle().await;
+    assert_eq!(actor(&tree, "b").incarnation(), 3);
 }
 
 #[tokio::test(start_paused = true)]
@@ -166,7 +167,7 @@ async fn failed_restart_leaves_a_child_waiting_for_its_group() {
         assert!(restart.act(ActionOrder::by("eve")).await.is_err());
         sleep(Duration::from_secs(120)).await;
         assert_eq!(log.take(), "!b +a +b queued");
-        assert!(!effect.contains("lost"), "{effect}");
+        assert_eq!(effect.contains("lost"), is_offered_before, "{effect}");
     }
 }
 

@@ -4,137 +4,81 @@ use std::time::Duration;
 
 use crate::common::{Log, Order, actor, puppet, settle, system};
 use tokio::time::{sleep, timeout};
-use treewarden_runtime::Failure;
-use treewarden_supervisor::{AdminError, Backoff, Child, Restart, Shutdown, Status, Supervisor};
+use treewarden_runtime::{Failure, Mailbox};
+use treewarden_supervisor::{AdminError, Backoff, Child, Restart, Status, Supervisor};
 
 const SECOND: Duration = Duration::from_secs(1);
 
 #[tokio::test(start_paused = true)]
 async fn change_leaves_running_children_and_applies_at_next_exit() {
     let log = Log::default();
-    let tree = Supervisor::one_for_one("app")
-        .children(["a", "b", "c"].map(|id| puppet(id, &log)))
-        .start(&system())
-        .await
-        .expect("the tree starts");
-    let a = actor(&tree, "a");
-    let c = actor(&tree, "c");
+    let [a, b] = ["a", "b"].map(|id| puppet(id, &log));
+    let app = Supervisor::one_for_all("app").intensity(0, SECOND);
+    let tree = app.children([a, b.clone()]).start(&system()).await.unwrap();
+    let [a_ref, b_ref] = ["a", "b"].map(|id| actor(&tree, id));
     log.take();
-    let changed = tree
-        .change(
-            Supervisor::one_for_all("app")
-                .intensity(10, Duration::from_secs(10))
-                .child(puppet("d", &log))
-                .child(puppet("c", &log).restart(Restart::Temporary))
-                .child(puppet("a", &log)),
-        )
-        .await
-        .expect("it makes sense");
-    let ids = |ids: &[std::sync::Arc<str>]| ids.join(" ");
-    assert_eq!(ids(&changed.changed), "c a");
-    assert_eq!(ids(&changed.missing), "d");
-    assert_eq!(ids(&changed.kept), "b");
+
+    let tolerant = Supervisor::one_for_all("app").intensity(10, SECOND);
+    let changed = tolerant.child(b.restart(Restart::Temporary));
+    tree.change(changed).await.unwrap();
     assert_eq!(log.take(), "", "nothing was started or stopped");
-    let listed = tree.which_children().await.expect("it runs");
-    let listed: Vec<_> = listed
-        .iter()
-        .map(|child| (&*child.id, child.status == Status::Running))
-        .collect();
-    assert_eq!(
-        listed,
-        [("d", false), ("c", true), ("a", true), ("b", true)]
-    );
 
-    // The new strategy, order and restart types apply. `d` has never run, and starts with the
-    // group.
-    a.tell(Order::Fail).await.expect("a runs");
+    a_ref.tell(Order::Fail).await.unwrap();
     settle().await;
-    assert_eq!(log.take(), "-a -b -c +d +a +b");
-    assert!(c.is_gone(), "c is temporary now");
-    assert!(!a.is_gone(), "a has its address still");
+    assert_eq!(log.take(), "-a -b +a");
+    assert!(b_ref.is_gone(), "b is temporary now");
 }
 
 #[tokio::test(start_paused = true)]
-async fn change_waits_for_a_stop_and_survives_a_supervisor_restart() {
+async fn change_survives_a_supervisor_restart() {
     let log = Log::default();
-    let sub = Supervisor::one_for_one("sub").intensity(0, Duration::from_secs(5));
-    let tree = Supervisor::one_for_one("app")
-        .child(sub.child(puppet("a", &log)).child(puppet("b", &log)))
-        .start(&system())
-        .await
-        .expect("the tree starts");
-    let sub = tree.supervisor("sub").expect("it is there");
-    actor(&tree, "sub/a")
-        .tell(Order::Busy(Duration::from_secs(3)))
-        .await
-        .expect("a runs");
-    settle().await;
-    let stopping = tokio::spawn({
-        let sub = sub.clone();
-        async move { sub.terminate_child("a").await }
-    });
+    let a = puppet("a", &log);
+    let sub = Supervisor::one_for_one("sub");
+    let app = Supervisor::one_for_one("app").child(sub.clone().child(a.clone()));
+    let tree = app.start(&system()).await.unwrap();
+    let running = tree.supervisor("sub").unwrap();
+    let patient = a.backoff(Backoff::constant(60 * SECOND));
+    running.change(sub.child(patient)).await.unwrap();
+
+    running.kill();
     settle().await;
     log.take();
-    sub.change(
-        Supervisor::one_for_one("sub")
-            .intensity(0, Duration::from_secs(5))
-            .child(puppet("b", &log))
-            .child(puppet("x", &log)),
-    )
-    .await
-    .expect("it makes sense");
-    assert!(stopping.is_finished(), "the stop came first");
-    sub.restart_child("x").await.expect("x was added");
-    log.take();
-    actor(&tree, "sub/b")
-        .tell(Order::Fail)
-        .await
-        .expect("b runs");
-    settle().await;
-    assert_eq!(
-        log.take(),
-        "-b -x +b +x",
-        "a is not of the specification any more"
-    );
+    actor(&tree, "sub/a").tell(Order::Fail).await.unwrap();
+    sleep(30 * SECOND).await;
+    assert_eq!(log.take(), "-a");
 }
 
 #[tokio::test(start_paused = true)]
-async fn invalid_change_has_no_effect() {
+async fn change_that_cannot_be_applied_is_refused_and_has_no_effect() {
     let log = Log::default();
-    let tree = Supervisor::one_for_one("app")
-        .child(puppet("a", &log))
-        .start(&system())
-        .await
-        .expect("the tree starts");
-    for senseless in [
-        Supervisor::dynamic("app"),
-        Supervisor::one_for_one("app").children([puppet("b", &log), puppet("b", &log)]),
-        Supervisor::one_for_one("app").child(puppet("b", &log).significant(true)),
+    let [a, b] = ["a", "b"].map(|id| puppet(id, &log));
+    let app = Supervisor::one_for_one("app").children([a.clone(), b.clone()]);
+    let tree = app.start(&system()).await.unwrap();
+    tree.spawn("loop", std::future::pending::<()>);
+    settle().await;
+
+    let strict = || Supervisor::one_for_one("app").intensity(0, SECOND);
+    for changed in [
+        Supervisor::one_for_all("app").intensity(0, SECOND),
+        strict().child(puppet("a", &log)),
+        strict().child(puppet("new", &log)),
+        strict().child(puppet("loop", &log)),
+        strict().child(a.clone().mailbox(Mailbox::bounded(1))),
+        strict().child(a.clone().drain(false)),
+        strict().child(a.clone().significant(true)),
+        strict().child(a.clone().waits_for("b")),
+        strict().children([a.clone(), a.clone()]),
+        strict().children([b, a]),
     ] {
-        let refused = tree.change(senseless).await;
-        assert!(
-            matches!(refused, Err(AdminError::Invalid(_))),
-            "{refused:?}"
-        );
+        let refused = tree.change(changed).await;
+        let is_invalid = matches!(refused, Err(AdminError::Invalid(_)));
+        assert!(is_invalid, "{refused:?}");
     }
-    let impossible = Child::custom("c", |_place| {
-        Err(treewarden_runtime::Failure::msg("no such thing"))
-    });
-    let refused = tree
-        .change(
-            Supervisor::one_for_one("app")
-                .child(puppet("b", &log))
-                .child(impossible),
-        )
-        .await;
-    assert!(
-        matches!(refused, Err(AdminError::StartFailed(_))),
-        "{refused:?}"
-    );
-    assert_eq!(tree.count_children().await.expect("it runs").specs, 1);
-    tree.start_child(puppet("b", &log).shutdown(Shutdown::BrutalKill))
-        .await
-        .expect("nothing of the refused b is left");
+
+    log.take();
+    actor(&tree, "a").tell(Order::Fail).await.unwrap();
+    settle().await;
+    assert_eq!(log.take(), "-a +a", "the intensity is still the default");
 }
 
 #[tokio::test(start_paused = true)]
@@ -147,21 +91,22 @@ async fn change_keeps_an_unlisted_child_whose_dependency_was_deleted() {
     tree.terminate_child("a").await.unwrap();
     tree.delete_child("a").await.unwrap();
 
-    assert_eq!(tree.change(app).await.unwrap().kept, ["b".into()]);
+    tree.change(app).await.unwrap();
+    assert_eq!(tree.count_children().await.unwrap().active, 1);
 }
 
 #[tokio::test(start_paused = true)]
 async fn change_rejects_a_dependency_between_dynamic_children() {
     let log = Log::default();
-    let tree = Supervisor::dynamic("app").start(&system()).await.unwrap();
-    let children = [puppet("a", &log), puppet("b", &log).waits_for("a")];
-    let changed = Supervisor::dynamic("app").children(children);
-    let refused = tree.change(changed).await;
+    let [a, b] = ["a", "b"].map(|id| puppet(id, &log));
+    let app = Supervisor::dynamic("app").child(a);
+    let tree = app.clone().child(b.clone()).start(&system()).await.unwrap();
+    let refused = tree.change(app.child(b.waits_for("a"))).await;
     assert!(matches!(refused, Err(AdminError::Invalid(_))));
 }
 
 #[tokio::test(start_paused = true)]
-async fn change_takes_its_turn_between_failed_restarts() {
+async fn change_does_not_wait_for_a_start() {
     let db = Child::task("db", |cx| async move {
         if cx.incarnation() == 1 {
             cx.ready();
@@ -175,29 +120,11 @@ async fn change_takes_its_turn_between_failed_restarts() {
     sleep(15 * SECOND).await;
 
     let patient = app.child(db.backoff(Backoff::constant(60 * SECOND)));
-    let changed = timeout(6 * SECOND, tree.change(patient)).await;
-    changed.expect("it waits for one start").unwrap();
-    sleep(SECOND).await;
+    let changed = timeout(SECOND, tree.change(patient)).await;
+    changed.unwrap().unwrap();
+    sleep(10 * SECOND).await;
     let children = tree.which_children().await.unwrap();
     assert_eq!(children[0].status, Status::Restarting);
-}
-
-#[tokio::test(start_paused = true)]
-async fn change_precedes_the_calls_that_arrive_after_it() {
-    let log = Log::default();
-    let app = Supervisor::one_for_one("app").child(puppet("a", &log));
-    let tree = app.clone().start(&system()).await.unwrap();
-    actor(&tree, "a").tell(Order::Busy(SECOND)).await.unwrap();
-
-    let (stopped, changed, started) = tokio::join!(
-        biased;
-        tree.terminate_child("a"),
-        tree.change(app.child(puppet("b", &log))),
-        tree.restart_child("b"),
-    );
-    stopped.unwrap();
-    changed.unwrap();
-    started.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
@@ -218,51 +145,6 @@ async fn change_during_a_drain_is_rejected() {
     let (_, changed) = tokio::join!(running.shutdown(), change);
     assert!(timeout(SECOND, tree.wait()).await.is_err(), "it runs");
     assert!(matches!(changed, Err(AdminError::ShuttingDown)));
-}
-
-#[tokio::test(start_paused = true)]
-async fn added_child_refuses_asks_until_it_is_started() {
-    let log = Log::default();
-    let app = Supervisor::one_for_one("app");
-    let tree = app.clone().start(&system()).await.unwrap();
-    let sub = Supervisor::one_for_one("sub").child(puppet("b", &log));
-    let changed = app.child(puppet("a", &log)).child(sub);
-    tree.change(changed).await.unwrap();
-
-    for (id, path) in [("a", "a"), ("sub", "sub/b")] {
-        let child = actor(&tree, path);
-        let asked = timeout(SECOND, child.ask(Order::Count)).await;
-        assert!(matches!(asked, Ok(Err(_))), "{path}: {asked:?}");
-        tree.restart_child(id).await.unwrap();
-        assert_eq!(child.ask(Order::Count).await, Ok(1));
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn change_rejects_the_id_of_another_kind_of_child() {
-    let log = Log::default();
-    let app = || Supervisor::one_for_one("app");
-    let running = app().child(puppet("worker", &log));
-    let running = running.child(Supervisor::one_for_one("sub"));
-    let tree = running.start(&system()).await.unwrap();
-    tree.spawn("loop", std::future::pending::<()>);
-    settle().await;
-
-    let subtree = Supervisor::one_for_one("worker").into();
-    for child in [subtree, puppet("sub", &log), puppet("loop", &log)] {
-        let changed = tree.change(app().child(child)).await;
-        assert!(changed.is_err(), "{changed:?}");
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn listed_child_of_a_dynamic_supervisor_is_not_missing() {
-    let log = Log::default();
-    let app = Supervisor::dynamic("app").child(puppet("a", &log));
-    let tree = app.clone().start(&system()).await.unwrap();
-    let changed = tree.change(app.child(puppet("b", &log))).await.unwrap();
-    assert_eq!(changed.changed, ["a".into()]);
-    assert_eq!(changed.missing, ["b".into()]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -69,55 +69,23 @@ async fn actor_that_is_recycled_as_a_drain_begins_serves_the_work_in_flight() {
 #[tokio::test(start_paused = true)]
 async fn change_can_declare_a_running_child_as_intake() {
     let log = Log::default();
-    let app = |first| {
-        Supervisor::one_for_one("app")
-            .child(first)
-            .child(puppet("b", &log))
-    };
-    let tree = start(app(puppet("a", &log))).await;
-    tree.change(app(puppet("a", &log).intake())).await.unwrap();
+    let a = puppet("a", &log);
+    let app = Supervisor::one_for_one("app");
+    let tree = start(app.clone().children([a.clone(), puppet("b", &log)])).await;
+    tree.change(app.child(a.intake())).await.unwrap();
     tree.shutdown().await;
     assert_eq!(log.take(), "+a +b -a -b");
 }
 
 #[tokio::test(start_paused = true)]
-async fn siblings_start_when_a_change_frees_them_from_a_backoff() {
-    let log = Log::default();
-    let slow = || puppet("b", &log).backoff(Backoff::constant(10 * SECOND));
-    let children = || [puppet("a", &log), slow(), puppet("c", &log)];
-    for (changed, at_once, later) in [
-        (Supervisor::one_for_one("app"), "+a +c", "+b"),
-        (Supervisor::rest_for_one("app"), "+a", "+b +c"),
-        (Supervisor::one_for_all("app"), "", "+a +b +c"),
-    ] {
-        let tree = start(Supervisor::one_for_all("app").children(children())).await;
-        crash(&tree, "b").await;
-        log.take();
-        tree.change(changed.children(children())).await.unwrap();
-        sleep(SECOND).await;
-        assert_eq!(log.take(), at_once);
-        sleep(10 * SECOND).await;
-        assert_eq!(log.take(), later);
-        tree.shutdown().await;
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn snapshot_shows_the_changed_strategy() {
-    let tree = start(Supervisor::one_for_all("app")).await;
-    tree.change(Supervisor::rest_for_one("app")).await.unwrap();
-    assert_eq!(tree.inspect().kind, "supervisor (rest_for_one)");
-}
-
-#[tokio::test(start_paused = true)]
 async fn listed_dynamic_children_keep_their_addresses_after_a_change() {
-    let rooms = || Supervisor::dynamic("rooms").children([quiet("room"), quiet("room")]);
-    let tree = start(Supervisor::one_for_one("app").child(rooms())).await;
+    let rooms = Supervisor::dynamic("rooms").children([quiet("room"), quiet("room")]);
+    let tree = start(Supervisor::one_for_one("app").child(rooms.clone())).await;
     let paths = ["rooms/room", "rooms/room#2"];
     let before = paths.map(|path| actor(&tree, path));
 
     let subtree = tree.supervisor("rooms").unwrap();
-    subtree.change(rooms()).await.unwrap();
+    subtree.change(rooms).await.unwrap();
     subtree.kill();
     sleep(SECOND).await;
     assert_eq!(paths.map(|path| actor(&tree, path)), before);
@@ -150,15 +118,6 @@ async fn added_subtree_can_use_a_child_above_it() {
     tree.start_child(user("store")).await.unwrap();
     sleep(SECOND).await;
     assert_eq!(tree.inspect().children[1].restarts, 0);
-}
-
-#[tokio::test(start_paused = true)]
-async fn shutdown_of_a_subtree_that_has_never_started_returns() {
-    let tree = start(Supervisor::one_for_one("app")).await;
-    let changed = Supervisor::one_for_one("app").child(Supervisor::one_for_one("sub"));
-    tree.change(changed).await.unwrap();
-    let subtree = tree.supervisor("sub").unwrap();
-    assert!(timeout(SECOND, subtree.shutdown()).await.is_ok());
 }
 
 #[tokio::test(start_paused = true)]

@@ -437,3 +437,34 @@ async fn actor_that_always_drains_does_so_before_a_restart() {
     sleep(HOUR).await;
     assert_eq!(log.take(), "+a +b -b x y -a +a +b");
 }
+
+/// An error that keeps the reply of the ask that has caused it.
+#[derive(Debug)]
+struct Refused(#[expect(dead_code, reason = "the error only owns it")] Reply<()>);
+
+impl std::fmt::Display for Refused {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("refused")
+    }
+}
+
+impl std::error::Error for Refused {}
+
+struct Refusing;
+
+impl Actor for Refusing {
+    type Msg = Reply<()>;
+    type Error = Refused;
+
+    async fn handle(&mut self, reply: Reply<()>, _: &mut Context<Self>) -> Result<(), Refused> {
+        Err(Refused(reply))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn ask_ends_although_the_handlers_error_owns_its_reply() {
+    let tree = start_with(Child::actor("a", |_| ready(Ok(Refusing)))).await;
+    let refusing: ActorRef<Reply<()>> = tree.actor("a").unwrap();
+    let asked = timeout(SECOND, refusing.ask(|reply| reply)).await;
+    assert!(asked.expect("the ask ends").is_err());
+}

@@ -157,20 +157,6 @@ async fn dependency_that_is_added_again_starts_before_its_user() {
     assert_eq!(ids, ["first", "store", "user"]);
 }
 
-#[tokio::test(start_paused = true)]
-async fn change_rejects_a_user_before_its_dependency() {
-    let log = Log::default();
-    let store = || puppet("store", &log);
-    let tree = start([store(), user(&log)]).await;
-    for children in [vec![user(&log), store()], vec![user(&log)]] {
-        let changed = tree.change(Supervisor::one_for_one("app").children(children));
-        let error = changed.await.unwrap_err().to_string();
-        assert!(error.contains("which starts after it"), "{error}");
-    }
-    let same = Supervisor::one_for_one("app").children([store(), user(&log)]);
-    tree.change(same).await.unwrap();
-}
-
 type BareMachine = Machine<(), ExitReason>;
 
 /// Returns a machine whose children have all started, and their keys.

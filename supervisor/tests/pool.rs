@@ -522,38 +522,14 @@ async fn temporary_worker_rejoins_after_a_restart_of_its_supervisor() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn resize_keeps_the_settings_of_a_change() {
-    let log = Log::default();
-    let strict = Pool::new("pool", 2, puppets(&log));
-    let (tree, workers) = start(&system(), &strict).await;
-    let make = puppets(&log);
-    let patient = pool_of(2, move |number| {
-        make(number).backoff(Backoff::constant(SECOND))
-    });
-    let supervisor = tree.supervisor("pool").unwrap();
-    supervisor.change(patient.child()).await.unwrap();
-
-    for size in [4, 3] {
-        workers.resize(size).await.unwrap();
-    }
-    log.take();
-    for number in [0, 2] {
-        workers.all()[number].tell(Order::Fail).await.unwrap();
-        settle().await;
-    }
-    assert_eq!(log.take(), "-0 -2", "both wait for their backoff");
-    sleep(2 * SECOND).await;
-    assert_eq!(log.take(), "+0 +2");
-}
-
-#[tokio::test(start_paused = true)]
 async fn change_keeps_the_size_of_a_pool() {
     for size in [1, 5] {
         let pool = pool(&Log::default(), 3);
         let (tree, workers) = start(&system(), &pool).await;
         workers.resize(size).await.unwrap();
         let supervisor = tree.supervisor("pool").unwrap();
-        supervisor.change(pool.child()).await.unwrap();
+        let tolerant = Supervisor::one_for_one("pool").intensity(100, SECOND);
+        supervisor.change(tolerant).await.unwrap();
         assert_eq!(pool.find::<Order>(&tree).unwrap().all(), workers.all());
 
         supervisor.kill();
@@ -564,63 +540,14 @@ async fn change_keeps_the_size_of_a_pool() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn change_applies_a_new_size_in_the_code() {
-    for size in [1, 5] {
-        let log = Log::default();
-        let (tree, workers) = start(&system(), &pool(&log, 3)).await;
-        workers.resize(4).await.unwrap();
-        let supervisor = tree.supervisor("pool").unwrap();
-        let changed = pool(&log, size);
-        supervisor.change(changed.child()).await.unwrap();
-        supervisor.kill();
-        settle().await;
-        assert_eq!(supervisor.count_children().await.unwrap().active, size);
-
-        // From now on, this is the size that a resize overrides.
-        workers.resize(2).await.unwrap();
-        supervisor.change(changed.child()).await.unwrap();
-        assert_eq!(changed.find::<Order>(&tree).unwrap().count(), 2);
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn resize_aligns_the_handles_from_before_and_after_a_new_size() {
-    for (in_code, size) in [1, 5]
-        .into_iter()
-        .flat_map(|n| (1..=6).map(move |m| (n, m)))
-    {
-        for uses_old_handle in [true, false] {
-            let log = Log::default();
-            let (tree, old) = start(&system(), &pool(&log, 3)).await;
-            let supervisor = tree.supervisor("pool").unwrap();
-            let changed = pool(&log, in_code);
-            supervisor.change(changed.child()).await.unwrap();
-            if in_code == 5 {
-                supervisor.restart_child("3").await.unwrap();
-            }
-            let new = changed.find::<Order>(&tree).unwrap();
-            assert_eq!((old.count(), new.count()), (3, in_code));
-
-            let handle = if uses_old_handle { &old } else { &new };
-            handle.resize(size).await.unwrap();
-            assert_eq!(old.all(), new.all());
-            let counts = supervisor.count_children().await.unwrap();
-            let found = [old.router().count(), counts.active, counts.workers];
-            assert_eq!(found, [size; 3], "from {in_code}");
-        }
-    }
-}
-
-#[tokio::test(start_paused = true)]
 async fn other_children_of_a_pool_keep_their_place() {
     let log = Log::default();
     let pool = pool(&log, 2).with(|pool| pool.child(puppet("first", &log)));
     let specification = pool.child().child(puppet("last", &log));
-    let app = Supervisor::one_for_one("app").child(specification.clone());
+    let app = Supervisor::one_for_one("app").child(specification);
     let tree = app.start(&system()).await.unwrap();
     let supervisor = tree.supervisor("pool").unwrap();
     pool.find::<Order>(&tree).unwrap().resize(3).await.unwrap();
-    supervisor.change(specification).await.unwrap();
 
     let children = supervisor.which_children().await.unwrap();
     let ids: Vec<_> = children.iter().map(|child| &*child.id).collect();
@@ -636,20 +563,4 @@ async fn refused_resize_of_a_dynamic_pool_leaves_its_workers_alone() {
     let refused = workers.resize(1).await;
     assert!(matches!(refused, Err(AdminError::Dynamic)), "{refused:?}");
     assert_eq!((workers.count(), &*log.take()), (3, ""));
-}
-
-#[tokio::test(start_paused = true)]
-async fn resize_starts_the_workers_that_a_change_has_added() {
-    for size in [3, 4, 6] {
-        let log = Log::default();
-        let (tree, workers) = start(&system(), &pool(&log, 2)).await;
-        drop(workers);
-        let larger = pool(&log, 4);
-        let supervisor = tree.supervisor("pool").unwrap();
-        supervisor.change(larger.child()).await.unwrap();
-
-        let workers = larger.find::<Order>(&tree).unwrap();
-        workers.resize(size).await.unwrap();
-        assert_eq!(supervisor.count_children().await.unwrap().active, size);
-    }
 }

@@ -14,7 +14,7 @@ use treewarden_supervisor::machine::{
     RestartDecision, Shutdown, Strategy, Target, Timer,
 };
 
-use treewarden_supervisor::{Need, Recycle};
+use treewarden_supervisor::Need;
 
 type Happening = Event<(), Outcome>;
 
@@ -69,7 +69,6 @@ struct Seen {
     generation: u64,
     is_live: bool,
     is_told_to_end: bool,
-    is_renewed: bool,
     /// Whether its start has timed out. A start that is out of turn is then killed out of turn.
     is_overdue: bool,
     /// When its start began, until it has started or is killed.
@@ -123,8 +122,6 @@ struct World {
     is_calm: bool,
     /// Whether time passes slowly, so that many calls and exits fall into one backoff.
     is_busy: bool,
-    /// Whether every child is recycled, as in a pool. Several are then due together.
-    recycles_all: bool,
     is_ready: bool,
     is_ending: bool,
     was_killed: bool,
@@ -163,7 +160,6 @@ impl World {
         let mut world = World {
             machine: Machine::new(flags.clone(), seed),
             is_busy: random.one_in(2),
-            recycles_all: random.one_in(6),
             random,
             flags,
             now: Duration::from_secs(1),
@@ -215,10 +211,6 @@ impl World {
             leaves: random.one_in(2),
             ..Extras::default()
         });
-        let recycled = Arc::new(Extras {
-            recycle: Some(Recycle::new().age(ms(1000)).messages(3)),
-            ..Extras::default()
-        });
         let intake = Arc::new(Extras {
             is_intake: true,
             ..Extras::default()
@@ -227,12 +219,8 @@ impl World {
             uses: vec![format!("child{}", random.up_to(number + 1)).into()],
             ..Extras::default()
         });
-        let extras = if self.recycles_all {
-            Some(recycled)
-        } else {
-            let extras = pick(random, &[needs, alone, recycled, intake, user]);
-            random.one_in(2).then_some(extras)
-        };
+        let extras = pick(random, &[needs, alone, intake, user]);
+        let extras = random.one_in(2).then_some(extras);
 
         // Only a few specifications are invalid.
         let may_be_significant =
@@ -509,34 +497,6 @@ impl World {
                 self.note_reply(call, &result);
             }
             Command::Ready => self.is_ready = true,
-            Command::Renew { child, generation } => {
-                let is_on_the_way = |seen: &Seen| seen.is_live && seen.is_renewed;
-                assert!(
-                    !self.children.values().any(is_on_the_way),
-                    "never two are renewed at a time"
-                );
-                let seen = self.children.get_mut(&child).expect("it was started");
-                assert!(
-                    seen.is_live && seen.generation == generation,
-                    "only what lives is renewed"
-                );
-                seen.is_renewed = true;
-                let reason = pick(
-                    &mut self.random,
-                    &[Outcome::Shutdown, Outcome::Normal, Outcome::Error],
-                );
-                self.under_way.push(Event::Exited {
-                    child,
-                    generation,
-                    reason,
-                });
-            }
-            Command::Measure { child, generation } => self.under_way.push(Event::Measured {
-                child,
-                generation,
-                handled: self.random.up_to(9),
-                memory: None,
-            }),
             Command::Look { child, generation } => {
                 let missing = (!self.is_calm && self.random.one_in(2)).then(|| "something".into());
                 if self.is_calm || !self.random.one_in(8) {
@@ -589,7 +549,6 @@ impl World {
             generation,
             is_live: true,
             is_told_to_end: false,
-            is_renewed: false,
             is_overdue: false,
             starting_since: Some(self.now),
             hangs: false,

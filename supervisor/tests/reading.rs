@@ -9,7 +9,7 @@ use crate::common::{Log, Order, actor, puppet, settle, system};
 use futures_util::FutureExt;
 use treewarden_runtime::host::Life;
 use treewarden_runtime::plumbing::YieldNow;
-use treewarden_runtime::{Mailbox, Overflow, Reader, Shedding, Totals, TreeSnapshot};
+use treewarden_runtime::{ExitReason, Mailbox, Overflow, Reader, Shedding, Totals, TreeSnapshot};
 use treewarden_supervisor::{Child, ChildContext, ChildKind, Pool, Restart, Supervisor, Tree};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -114,6 +114,7 @@ async fn concurrent_read_sees_each_child_at_most_once() {
 
 /// A child whose `inspect` blocks until the test releases it.
 struct Slow {
+    incarnation: u64,
     place: ChildContext,
     looked_at: Arc<Barrier>,
 }
@@ -124,10 +125,17 @@ impl ChildKind for Slow {
     }
 
     fn start(&mut self, incarnation: u64) {
+        self.incarnation = incarnation;
         self.place.observer().on_life(Life::Started { incarnation });
     }
 
-    fn stop(&mut self) {}
+    fn stop(&mut self) {
+        self.place.observer().on_life(Life::Exited {
+            incarnation: self.incarnation,
+            reason: ExitReason::Shutdown,
+            suspect: None,
+        });
+    }
 
     fn kill(&mut self) {}
 
@@ -144,7 +152,11 @@ async fn inspecting_a_subtree_does_not_block_its_ancestors() {
         let looked_at = looked_at.clone();
         move |place| {
             let looked_at = looked_at.clone();
-            Ok(Box::new(Slow { place, looked_at }))
+            Ok(Box::new(Slow {
+                incarnation: 0,
+                place,
+                looked_at,
+            }))
         }
     });
     let sub = Supervisor::one_for_one("sub").child(slow);
@@ -171,16 +183,18 @@ async fn shutdown_of_a_subtree_resolves_while_a_reader_delays_its_start() {
         let looked_at = looked_at.clone();
         move |place| {
             let looked_at = looked_at.clone();
-            Ok(Box::new(Slow { place, looked_at }))
+            Ok(Box::new(Slow {
+                incarnation: 0,
+                place,
+                looked_at,
+            }))
         }
     });
 
-    // A change adds the subtree without starting it.
-    let tree = Supervisor::one_for_one("app").start(&system()).await;
-    let tree = tree.expect("it starts");
     let app = Supervisor::one_for_one("app").child(Supervisor::one_for_one("sub").child(slow));
-    tree.change(app).await.expect("it is valid");
+    let tree = app.start(&system()).await.expect("it starts");
     let sub = tree.supervisor("sub").expect("it is there");
+    tree.terminate_child("sub").await.expect("it stops");
 
     let reader = std::thread::spawn({
         let sub = sub.clone();

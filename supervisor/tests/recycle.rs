@@ -388,7 +388,8 @@ async fn temporary_child_is_removed_if_its_start_after_recycling_fails() {
 #[tokio::test(start_paused = true)]
 async fn child_that_loses_its_policy_passes_its_turn_on() {
     let b = slow("b").recycle(Recycle::new().age(20 * SECOND));
-    let a = slow("a").recycle(Recycle::new().age(10 * SECOND));
+    let plain = slow("a");
+    let a = plain.clone().recycle(Recycle::new().age(10 * SECOND));
     let tree = start(Supervisor::one_for_one("app").children([a, b.clone()])).await;
     let mut events = tree.events();
     let a: ActorRef<Step> = tree.actor("a").unwrap();
@@ -397,7 +398,6 @@ async fn child_that_loses_its_policy_passes_its_turn_on() {
 
     let is_renewing = |report: &Report<_>| matches!(report, Report::Renewing { .. });
     next(&mut events, is_renewing).await;
-    let plain = Child::actor("a", |_| async { Ok(Slow) });
     let changed = Supervisor::one_for_one("app").children([plain, b]);
     tree.change(changed).await.unwrap();
     sleep(100 * SECOND).await;
@@ -562,11 +562,12 @@ async fn recycled_after_a_change_to(bytes_max: u64) -> usize {
     let log = Log::default();
     let bytes = Arc::new(AtomicU64::new(500));
     let ids = ["a", "b", "c"];
+    let children = ids.map(|id| puppet(id, &log));
     let app = |bytes_max| {
-        Supervisor::one_for_one("app").children(ids.map(|id| {
+        Supervisor::one_for_one("app").children(children.clone().map(|child| {
             let bytes = bytes.clone();
             let measure = move || bytes.load(Ordering::SeqCst);
-            puppet(id, &log).recycle(Recycle::new().memory(bytes_max, measure))
+            child.recycle(Recycle::new().memory(bytes_max, measure))
         }))
     };
     let tree = start(app(100)).await;
@@ -584,8 +585,8 @@ async fn recycled_after_a_change_to(bytes_max: u64) -> usize {
 }
 
 #[tokio::test(start_paused = true)]
-async fn waiting_child_stays_due_only_under_the_same_limit() {
-    assert_eq!(recycled_after_a_change_to(100).await, 3);
+async fn waiting_child_is_measured_again_in_its_turn() {
+    assert_eq!(recycled_after_a_change_to(100).await, 1);
     assert_eq!(recycled_after_a_change_to(1_000_000).await, 1);
 }
 

@@ -162,7 +162,9 @@ async fn every_stop_waits_for_the_work_until_its_timeout() {
                 // A restarted child begins its work again, and needs the whole time for it.
                 sleep(time - took.min(time) + SECOND / 2).await;
                 let is_done = log.take().contains("done");
-                if took != time.min(TIME) || is_done != (time < TIME) {
+                let keeps_queue = way == Way::Operator("restart")
+                    && matches!(kind, Kind::DrainingActor | Kind::Pool);
+                if took != time.min(TIME) || is_done != (time < TIME || keeps_queue) {
                     faults.push(format!("{way:?} {kind:?} {time:?}: {took:?} {is_done}"));
                 }
                 tree.kill();

@@ -1,14 +1,14 @@
 //! The queues and reports of a subtree while it stops or restarts.
 
 use std::future::pending;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::sleep;
 use treewarden_runtime::{EventSink, Failure, SystemEvent};
 use treewarden_supervisor::{AutoShutdown, Child, Recycle, Restart, Shutdown, Supervisor, Tree};
 
-use crate::common::{Log, Order, actor, failing, puppet, settle, slow_to_stop, system};
+use crate::common::{Log, Order, actor, puppet, settle, slow_to_stop, system};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -71,27 +71,6 @@ async fn shutdown_reports_the_children_that_a_restart_has_not_reached() {
     let report = tree.shutdown().await;
     let expected = ["/app/sub/a".into(), "/app/sub/task".into()];
     assert_eq!(report.unfinished, expected);
-}
-
-#[tokio::test(start_paused = true)]
-async fn added_subtree_keeps_its_queues_if_its_first_start_is_retried() {
-    let log = Log::default();
-    let failures = Arc::new(Mutex::new(1));
-    let slow = Child::task("slow", |cx| async move {
-        sleep(2 * SECOND).await;
-        cx.ready();
-        cx.cancelled().await;
-        Ok::<(), Failure>(())
-    });
-    let children = [slow, failing("z", &log, &failures), puppet("a", &log)];
-    let inner = Supervisor::one_for_one("inner").children(children);
-    let tree = start(fragile()).await;
-    let sub = tree.supervisor("sub").unwrap();
-    sub.change(fragile().child(inner)).await.unwrap();
-    trigger(&tree).await;
-
-    assert_eq!(actor(&tree, "sub/inner/a").ask(Order::Count).await, Ok(1));
-    assert_eq!(log.take(), "!z +z +a");
 }
 
 #[tokio::test(start_paused = true)]

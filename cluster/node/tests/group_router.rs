@@ -553,13 +553,9 @@ async fn recycled_local_member_keeps_its_keys_and_gets_broadcasts() {
     while router.ask_by(&key, Work::Who).await.unwrap() != "recycled" {
         key += 1;
     }
-    host.renew();
-    assert!(matches!(lives.recv().await, Some(Life::Exited { .. })));
-
-    assert_eq!(who(&router, 4).await, ["a"]);
+    host.recycle();
     router.tell_by(&key, Note(1).into()).await.unwrap();
     assert_eq!(router.broadcast(Note(2).into()).await.missed, 0);
-    host.start();
     assert_eq!(worker.ask(Work::Notes).await, Ok(vec![1, 2]));
 }
 

@@ -68,7 +68,6 @@ mod shortage;
 pub mod singleton;
 mod starts;
 mod succession;
-mod tasks;
 mod terms;
 mod upkeep;
 
@@ -81,3 +80,7 @@ pub use plan::Pace;
 #[doc(hidden)]
 pub use plan::{Assignment, Command, Planner, Site, Standing, Wanted};
 pub use upkeep::{cordon, drain, uncordon};
+
+/// How long the handover of a singleton or a key waits for tasks once the actor has finished its
+/// calls. An actor that polls must not use up the time of the actors that wait for its successor.
+const HANDOVER_TASK_TIME: std::time::Duration = std::time::Duration::from_secs(2);

@@ -244,40 +244,27 @@ async fn crashed_worker_gets_no_messages_until_restarted() {
     }
 }
 
-/// Returns a router whose worker 1 has exited for recycling, and a key of that worker.
-async fn with_recycled_worker(routing: Routing) -> (Router<Msg>, [Hosted; 3], u64) {
-    let system = system();
-    let router = seeded(routing);
-    let workers = [0, 1, 2].map(|number| hosted(&system, number));
-    for worker in &workers {
-        router.add(worker.reference.clone());
-    }
-    let mut key = 0;
-    while router.ask_by(&key, Msg::Who).await != Ok(1) {
-        key += 1;
-    }
-
-    workers[1].host.renew();
-    settle().await;
-    assert_eq!(workers[1].reference.state(), AddressState::Restarting);
-    (router, workers, key)
-}
-
 #[tokio::test(start_paused = true)]
-async fn recycled_worker_keeps_its_keys_and_gets_no_other_messages() {
+async fn recycled_worker_keeps_its_keys_and_gets_broadcasts() {
     for routing in all_routings() {
-        let (router, workers, key) = with_recycled_worker(routing).await;
-        for _ in 0..20 {
-            router.tell(Msg::Count).await.unwrap();
+        let system = system();
+        let router = seeded(routing);
+        let workers = [0, 1, 2].map(|number| hosted(&system, number));
+        for worker in &workers {
+            router.add(worker.reference.clone());
         }
-        assert_eq!(workers[1].reference.queue_depth(), 0, "{routing:?}");
+        let mut key = 0;
+        while router.ask_by(&key, Msg::Who).await != Ok(1) {
+            key += 1;
+        }
 
-        router.tell_by(&key, Msg::Count).await.unwrap();
-        assert_eq!(workers[1].reference.queue_depth(), 1, "{routing:?}");
-
-        let asking = soon(router.ask_by(&key, Msg::Who));
-        let (answer, ()) = tokio::join!(asking, async { workers[1].host.start() });
-        assert_eq!(answer, Ok(1), "{routing:?}");
+        workers[1].host.recycle();
+        assert_eq!(router.broadcast(Msg::Count).await.missed, 0, "{routing:?}");
+        workers[1].host.recycle();
+        assert_eq!(router.ask_by(&key, Msg::Who).await, Ok(1), "{routing:?}");
+        workers[1].host.recycle();
+        let gathered = router.gather(Msg::Who).await.unwrap();
+        assert_eq!(gathered.answers.len(), 3, "{routing:?}");
     }
 }
 
@@ -328,39 +315,9 @@ async fn earlier_crash_does_not_make_a_recycled_worker_unavailable() {
     settle().await;
 
     accepted.lock().unwrap().clear();
-    host.renew();
+    host.recycle();
     settle().await;
     assert_eq!(*accepted.lock().unwrap(), [true]);
-}
-
-#[tokio::test(start_paused = true)]
-async fn broadcast_includes_a_recycled_worker() {
-    let (router, workers, _) = with_recycled_worker(Routing::RoundRobin).await;
-    assert_eq!(router.broadcast(Msg::Count).await.missed, 0);
-    assert_eq!(workers[1].reference.queue_depth(), 1);
-}
-
-#[tokio::test(start_paused = true)]
-async fn gather_waits_for_a_recycled_worker() {
-    let (router, workers, _) = with_recycled_worker(Routing::RoundRobin).await;
-    let gathering = soon(router.gather(Msg::Who));
-    let (gathered, ()) = tokio::join!(gathering, async { workers[1].host.start() });
-    assert_eq!(gathered.unwrap().answers.len(), 3);
-}
-
-#[tokio::test(start_paused = true)]
-async fn recycled_worker_that_is_stopped_or_ejected_loses_its_keys() {
-    for is_ejected in [false, true] {
-        let (router, workers, key) = with_recycled_worker(Routing::RoundRobin).await;
-        if is_ejected {
-            router.eject(&workers[1].reference, None);
-        } else {
-            workers[1].reference.stop();
-        }
-        router.tell_by(&key, Msg::Count).await.unwrap();
-        assert_eq!(router.broadcast(Msg::Count).await.missed, 1);
-        assert_eq!(workers[1].reference.queue_depth(), 0);
-    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -1224,30 +1181,6 @@ async fn waiting_tell_does_not_leave_for_an_ejected_worker() {
     assert!(!telling.is_finished());
     pool.router.readmit(&pool.workers[0]);
     assert!(soon(telling).await.unwrap());
-}
-
-#[tokio::test(start_paused = true)]
-async fn waiting_tell_leaves_a_recycled_worker_unless_it_has_a_key() {
-    let mut pool = Pool::empty(Router::new(Routing::RoundRobin));
-    let recycled = hosted(&pool.system, 9);
-    pool.router.add(recycled.reference.clone());
-    settle().await;
-    recycled.host.renew();
-    settle().await;
-    recycled.host.mark(AddressState::Restarting);
-    while recycled.reference.try_tell(Msg::Count).is_ok() {}
-    let telling = waiting_tell(&pool.router).await;
-    let router = pool.router.clone();
-    let keyed = tokio::spawn(async move { router.tell_by("key", Msg::Count).await });
-    tokio::time::sleep(SECOND).await;
-
-    pool.add(Duration::ZERO, Mailbox::default());
-    assert!(soon(telling).await.unwrap());
-    tokio::time::sleep(SECOND).await;
-    assert!(!keyed.is_finished());
-    recycled.host.start();
-    soon(keyed).await.unwrap().unwrap();
-    assert_eq!(pool.handled(), [1]);
 }
 
 #[tokio::test]

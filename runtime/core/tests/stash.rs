@@ -198,23 +198,21 @@ async fn message_that_is_stashed_again_follows_the_current_replay() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn renewal_passes_task_results_on_ahead_of_the_stash() {
-    let mut scene = Scene::new(Stash::default()).await;
+async fn recycling_passes_task_results_on_ahead_of_the_stash() {
+    let scene = Scene::new(Stash::default()).await;
     scene
         .tell([Msg::OpenLater, Msg::Note(1), Msg::Note(2)])
         .await;
-    scene.host.renew();
-    scene.restart().await;
-    settle().await;
+    scene.host.recycle();
+    tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(scene.log(), "opened with 0 stashed, note 1, note 2");
 }
 
 #[tokio::test(start_paused = true)]
 async fn host_counts_each_time_that_a_message_is_stashed() {
-    let mut scene = Scene::new(Stash::bounded(2)).await;
+    let scene = Scene::new(Stash::bounded(2)).await;
     scene.tell((1..=3).map(Msg::Note)).await;
-    scene.host.renew();
-    scene.restart().await;
+    scene.host.recycle();
     settle().await;
     assert_eq!((scene.host.handled(), scene.host.times_stashed()), (5, 4));
 }

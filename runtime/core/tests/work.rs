@@ -1293,7 +1293,7 @@ async fn worker_that_is_paused_for_recycling_is_chosen_last() {
     host.start();
     settle().await;
     supervised(&system, "b", &queue, &log, SECOND);
-    host.renew();
+    host.recycle();
     settle().await;
 
     queue.push(Job::Take(60 * SECOND)).await.unwrap();

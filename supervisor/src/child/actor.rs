@@ -79,7 +79,7 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
     }
 
     fn renew(&mut self) {
-        self.host.renew();
+        self.host.recycle();
     }
 
     fn kill(&mut self) {

@@ -604,7 +604,8 @@ async fn configured_size_keeps_other_children_and_survives_a_change() {
     let supervisor = tree.supervisor("payments").unwrap();
     assert_eq!(supervisor.count_children().await.unwrap().active, 8);
 
-    supervisor.change(pool.child()).await.unwrap();
+    let tolerant = Supervisor::one_for_one("payments").intensity(100, Duration::from_secs(1));
+    supervisor.change(tolerant).await.unwrap();
     assert_eq!(pool.find::<Reply<()>>(&tree).unwrap().count(), 7);
 }
 
@@ -664,15 +665,6 @@ async fn variable_overrides_the_section_of_a_future_child() {
     let (_, section) = shown.split_once("a-b\"]\n").unwrap();
     assert!(section.starts_with("mailbox = 7"), "{shown}");
     assert_eq!(section.lines().count(), 1, "{shown}");
-}
-
-#[tokio::test(start_paused = true)]
-async fn root_pool_keeps_its_configured_size_in_a_change() {
-    let config = read("[tree.\"/payments\"]\nworkers = 1", &[]).expect("it is right");
-    let root = payments().child().configured(&config);
-    let tree = root.start(&System::new("test")).await.expect("it starts");
-    let changed = tree.change(payments().child()).await.expect("it is valid");
-    assert_eq!(changed.missing, []);
 }
 
 #[tokio::test(start_paused = true)]

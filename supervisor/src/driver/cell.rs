@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 
 use tokio::runtime::Handle;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::{Semaphore, oneshot, watch};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::{HostHandle, Life, Observer};
 use treewarden_runtime::plumbing::contain;
@@ -18,6 +18,7 @@ use treewarden_runtime::{
 };
 
 use super::ChildSite;
+use super::control::GracePeriod;
 use super::core::one_shots::Orders;
 use super::core::{ChildEntry, Core, End, Message};
 use super::inbox::Inbox;
@@ -28,7 +29,6 @@ use crate::events::occurrence;
 use crate::events::report::ShutdownReport;
 use crate::events::tree_log::TreeLog;
 use crate::machine::{AdminError, Answer, ChildKey, Machine, Request, Restart, Strategy};
-use crate::spawn::GracePeriod;
 use crate::spec::tuning::tuned;
 use crate::spec::{Child, Found, Supervisor};
 use crate::tree::Tree;
@@ -100,9 +100,8 @@ pub(crate) struct SupervisorCell {
     pub(crate) one_shot_orders: Orders,
     /// The reference through which children report to this supervisor.
     pub(crate) myself: Weak<SupervisorCell>,
-    is_dynamic: bool,
     /// A copy of the setting, which snapshots read without locking the core.
-    pub(crate) strategy: Mutex<Strategy>,
+    strategy: Strategy,
     state: watch::Sender<State>,
     /// Its lock keeps a shutdown from beginning a new record while the exit completes the old one.
     exit: Mutex<Exit>,
@@ -123,11 +122,8 @@ pub(crate) struct SupervisorCell {
     pub(crate) overruns: AtomicU64,
     /// Set once the program shuts this incarnation down, or has learned that it ends.
     pub(crate) grace: Mutex<Option<Arc<GracePeriod>>>,
-    /// Whether the parent is stopping this incarnation because of a failure.
-    pub(crate) parent_has_failure: AtomicBool,
-    /// Whether the parent is stopping this incarnation only to replace it or an ancestor, for
-    /// recycling or for an operator's restart.
-    pub(crate) is_replaced: AtomicBool,
+    /// Why the parent stops this incarnation, which sees an ordinary shutdown.
+    parents_cause: Mutex<StopCause>,
     /// The children whose restart a shutdown has cancelled, and that its report does not name yet.
     pub(crate) cancelled_restarts: Mutex<Vec<Arc<str>>>,
     /// The number of shutdown plans that are running on this supervisor.
@@ -142,11 +138,21 @@ pub(crate) struct SupervisorCell {
     pub(crate) pool_handles: Mutex<Vec<Weak<dyn PoolHandle>>>,
     /// Serializes those resizes.
     pub(crate) resize_turn: tokio::sync::Mutex<()>,
-    /// Serializes changes, which may be derived from the current specification.
-    pub(crate) change_turn: Arc<tokio::sync::Mutex<()>>,
+    /// Its one permit lets a child be recycled.
+    pub(crate) recycling_turn: Arc<Semaphore>,
     /// Queues the servers that wait for a free slot, so that none of them starves.
     #[cfg(feature = "server")]
     pub(crate) vacancy_turn: tokio::sync::Mutex<()>,
+}
+
+/// Why a child is stopped. Only after a request has a future without a token been asked to return.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StopCause {
+    Request,
+    /// A failure that the program does not know of.
+    Failure,
+    /// The child or an ancestor is recycled, or is restarted by an operator.
+    Replacement,
 }
 
 /// The party that stops a root in a shutdown of the system.
@@ -208,8 +214,7 @@ impl SupervisorCell {
             inbox: Inbox::default(),
             one_shot_orders: Orders::default(),
             myself: myself.clone(),
-            is_dynamic: supervisor.flags.strategy == Strategy::Dynamic,
-            strategy: Mutex::new(supervisor.flags.strategy),
+            strategy: supervisor.flags.strategy,
             state: watch::Sender::new(State::Starting),
             exit: Mutex::default(),
             is_last: AtomicBool::new(parent.is_none()),
@@ -222,14 +227,13 @@ impl SupervisorCell {
             is_owned_by_child: AtomicBool::new(false),
             overruns: AtomicU64::new(0),
             grace: Mutex::default(),
-            parent_has_failure: AtomicBool::new(false),
-            is_replaced: AtomicBool::new(false),
+            parents_cause: Mutex::new(StopCause::Request),
             cancelled_restarts: Mutex::default(),
             plans: AtomicUsize::new(0),
             abandons_hung: AtomicBool::new(supervisor.flags.abandon_hung),
             pool_handles: Mutex::default(),
             resize_turn: tokio::sync::Mutex::default(),
-            change_turn: Arc::default(),
+            recycling_turn: Arc::new(Semaphore::new(1)),
             #[cfg(feature = "server")]
             vacancy_turn: tokio::sync::Mutex::default(),
         });
@@ -286,7 +290,7 @@ impl SupervisorCell {
     }
 
     pub(crate) fn is_dynamic(&self) -> bool {
-        self.is_dynamic
+        self.strategy == Strategy::Dynamic
     }
 
     pub(crate) fn is_root(&self) -> bool {
@@ -484,6 +488,14 @@ impl SupervisorCell {
 
     // Commands and requests.
 
+    pub(crate) fn parents_cause(&self) -> StopCause {
+        *self.parents_cause.locked()
+    }
+
+    pub(crate) fn set_parents_cause(&self, cause: StopCause) {
+        *self.parents_cause.locked() = cause;
+    }
+
     pub(crate) fn order_shutdown(&self) {
         self.inbox.send(Message::Shutdown);
     }
@@ -507,22 +519,8 @@ impl SupervisorCell {
         &self,
         request: Request<ChildEntry>,
     ) -> Result<Answer, SupervisorError> {
-        self.ask(|reply| Message::Call { request, reply }).await
-    }
-
-    pub(crate) async fn ask(
-        &self,
-        message: impl FnOnce(oneshot::Sender<Result<Answer, SupervisorError>>) -> Message,
-    ) -> Result<Answer, SupervisorError> {
-        self.ask_for(message).await
-    }
-
-    pub(crate) async fn ask_for<T>(
-        &self,
-        message: impl FnOnce(oneshot::Sender<Result<T, SupervisorError>>) -> Message,
-    ) -> Result<T, SupervisorError> {
         let (reply, answer) = oneshot::channel();
-        let message = message(reply);
+        let message = Message::Call { request, reply };
         let left = match message {
             Message::Call {
                 request: Request::StartChild { .. },
@@ -690,7 +688,7 @@ impl SupervisorCell {
     }
 
     pub(crate) fn kind(&self) -> Cow<'static, str> {
-        match *self.strategy.locked() {
+        match self.strategy {
             Strategy::OneForOne => "supervisor (one_for_one)".into(),
             Strategy::OneForAll => "supervisor (one_for_all)".into(),
             Strategy::RestForOne => "supervisor (rest_for_one)".into(),

@@ -1,13 +1,28 @@
 //! The state that a spawned child shares with its handle and with its supervisor.
 
 use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use tokio::sync::Notify;
+use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
 use crate::events::tree_log::TreeLog;
 use crate::machine::{ChildKey, Shutdown};
 use crate::spawn::Serving;
+
+pub(crate) const GRACE: Duration = Duration::from_secs(5);
+
+/// The time that all futures without a token and a setting share in one shutdown.
+#[derive(Default)]
+pub(crate) struct GracePeriod(OnceLock<Instant>);
+
+impl GracePeriod {
+    /// Returns when the period ends. It begins with the first call.
+    pub(crate) fn deadline(&self) -> Instant {
+        *self.0.get_or_init(|| Instant::now() + GRACE)
+    }
+}
 
 /// Whether a future without a token keeps running after a stop command.
 #[derive(Clone, Copy, Debug, Default)]
@@ -19,7 +34,7 @@ pub(crate) enum Wait {
     Interrupted { had_time: bool },
     /// It runs until it returns, or until the supervisor kills it at its deadline.
     UntilKilled,
-    /// It has no shutdown setting; see [`grace`](crate::spawn).
+    /// It has no shutdown setting, and runs until the end of the [`GracePeriod`].
     ForGracePeriod,
 }
 

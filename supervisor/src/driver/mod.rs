@@ -22,5 +22,5 @@ mod stopped;
 pub(crate) mod turns;
 mod view;
 
-pub(crate) use self::cell::{PoolHandle, RootOwner, SupervisorCell};
+pub(crate) use self::cell::{PoolHandle, RootOwner, StopCause, SupervisorCell};
 pub(crate) use self::view::{Building, ChildSite, View};

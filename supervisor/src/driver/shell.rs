@@ -25,7 +25,6 @@
 //! than the panic itself. As a side effect of inline handling, an actor on another dispatcher is
 //! restarted even while its supervisor's runtime is blocked.
 
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use tokio::task::coop::consume_budget;
@@ -34,8 +33,8 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::ExitReason;
 use treewarden_runtime::plumbing::{YieldNow, contain, merge_freed_blocks};
 
-use super::SupervisorCell;
 use super::core::{End, Message};
+use super::{StopCause, SupervisorCell};
 
 /// Spawns the task for the next incarnation of a supervisor, unless it is already running.
 /// `number` is the incarnation number that the parent has assigned.
@@ -48,8 +47,7 @@ pub(crate) fn spawn(cell: Arc<SupervisorCell>, number: u64) {
         return cell.set_incarnation(number);
     }
     *cell.grace.locked() = None;
-    cell.parent_has_failure.store(false, Ordering::SeqCst);
-    cell.is_replaced.store(false, Ordering::SeqCst);
+    cell.set_parents_cause(StopCause::Request);
     cell.set_starting();
 
     // This comes last, because the steps above would discard a request to shut down.

@@ -43,31 +43,16 @@ impl<H, R: Reason> Machine<H, R> {
                 }
                 self.handle_request(call, Request::TerminateChild(Target::Key(child)), now);
             }
-            Request::TerminateForRestart(child) => {
-                match self.children.get(child).map(|child| child.status()) {
-                    Some(Status::AwaitingGroup) => self.reply(call, Ok(Answer::Done)),
-                    Some(Status::Restarting) => self.reply(call, Err(AdminError::Restarting)),
-                    _ => self.handle_request(call, Request::TerminateAlone(child), now),
+            Request::ReplaceChild(child) => match self.find_without_instance(&Target::Key(child)) {
+                Ok(child) => self.start_for_call(call, child, now),
+                Err(AdminError::Running) if self.is_finished_with(child) => {
+                    self.reply(call, Err(AdminError::ShuttingDown))
                 }
-                if let Activity::TerminateForCall { is_for_restart, .. } = &mut self.activity {
-                    *is_for_restart = true;
-                }
-            }
+                Err(AdminError::Running) => self.replace_for_call(call, child, now),
+                Err(error) => self.reply(call, Err(error)),
+            },
             Request::RestartChild(target) => match self.find_without_instance(&target) {
-                Ok(child) => {
-                    self.activity = Activity::StartForCall {
-                        call,
-                        child,
-                        before: self.children.get(child).map(|child| child.status()),
-                    };
-                    // Assume that the caller of a manual restart has fixed the cause of the
-                    // failures.
-                    if let Some(child) = self.visit(child) {
-                        child.forget_failures();
-                    }
-                    self.lift_hold(child);
-                    self.start(child, now);
-                }
+                Ok(child) => self.start_for_call(call, child, now),
                 Err(error) => self.reply(call, Err(error)),
             },
             Request::DeleteChild(target) => {
@@ -98,6 +83,22 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
+    /// Starts a child that has no instance, because of a call.
+    pub(super) fn start_for_call(&mut self, call: CallId, child: ChildKey, now: Duration) {
+        self.activity = Activity::StartForCall {
+            call,
+            child,
+            before: self.children.get(child).map(|child| child.status()),
+        };
+
+        // Assume that the caller of a manual restart has fixed the cause of the failures.
+        if let Some(child) = self.visit(child) {
+            child.forget_failures();
+        }
+        self.lift_hold(child);
+        self.start(child, now);
+    }
+
     /// Returns whether every child is running.
     pub(crate) fn all_run(&self) -> bool {
         self.children.all_run()
@@ -109,7 +110,7 @@ impl<H, R: Reason> Machine<H, R> {
         // These activities have yet to start some of the stopped children.
         let is_starting = matches!(
             self.activity,
-            Activity::NotBegun | Activity::StartAll { .. } | Activity::Change
+            Activity::NotBegun | Activity::StartAll { .. }
         );
         let is_serving = !is_starting && self.stop_cause().is_none();
 

@@ -9,7 +9,9 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::draining::Intake;
 use super::needs::Pause;
+use super::operation::{Deadline, Kill};
 use super::{ChildCounts, ChildRole, ChildSpec, Restart};
 
 const NONE: u32 = u32::MAX;
@@ -99,13 +101,16 @@ pub struct Child<H, R> {
     /// Whether the child is part of the supervisor's specification, so that the supervisor's next
     /// incarnation starts it again.
     pub(crate) is_specified: bool,
-    /// Whether this incarnation exceeded its start timeout. It is being killed, so a late `Started`
-    /// is ignored.
-    pub(crate) is_start_overdue: bool,
+    /// The deadline of its start or stop. It is absent if the child shares that of a concurrent stop.
+    pub(super) deadline: Option<Box<Deadline>>,
+    pub(super) kill: Kill,
+    pub(super) intake: Intake,
     /// Whether the latest start has failed permanently, so that a group restart leaves the child out.
     pub(crate) has_failed_permanently: bool,
     /// Whether the child has declined its latest start, so that it is stopped by its own choice.
     pub(crate) has_declined: bool,
+    /// Whether the current incarnation has yet to report its start. A recycled child stays `Running`.
+    pub(super) is_unready: bool,
     /// Whether a failed restart has left the child stopped, and no call has concerned it since. If
     /// the cause was a [deleted dependency](super::using), the child waits for that.
     pub(crate) awaits_deleted: bool,
@@ -437,9 +442,12 @@ impl<H, R> Children<H, R> {
             record: None,
             restarts: 0,
             started_at: Duration::ZERO,
-            is_start_overdue: false,
+            deadline: None,
+            kill: Kill::No,
+            intake: Intake::No,
             has_failed_permanently: false,
             has_declined: false,
+            is_unready: false,
             awaits_deleted: false,
             ended_with: None,
             pause: None,

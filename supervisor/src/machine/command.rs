@@ -6,7 +6,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{CallId, ChildKey, ChildRole, Due, Exceeded, Restart, SpecError, Status};
+use super::{CallId, ChildKey, ChildRole, Exceeded, Restart, SpecError, Status};
+use crate::policy::Due;
 
 /// A timer that the machine set. The driver passes it back unchanged when it is due. A stale timer
 /// has no effect.
@@ -22,16 +23,12 @@ pub struct Timer {
 /// What a timer is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum TimerSubject {
-    /// The deadline of the supervisor's current activity.
-    Activity,
+    /// The deadline that the children of a concurrent stop share.
+    Together,
+    /// The deadline of a child's start or stop.
+    Deadline(ChildKey),
     /// The end of a child's backoff.
     Backoff(ChildKey),
-    /// The next check of whether a child is due for recycling.
-    Renewal(ChildKey),
-    /// The deadline of intake that was asked to stop.
-    Intake(ChildKey),
-    /// The own deadline of a child, such as that of a start out of turn.
-    Start(ChildKey),
 }
 
 /// The visible state of a child's address while no incarnation is running.
@@ -94,22 +91,6 @@ pub enum Command<H, R> {
         /// The child.
         child: ChildKey,
         /// The incarnation that ended last.
-        generation: u64,
-    },
-    /// Ask a child to exit without a deadline and without losing work, so that a new incarnation
-    /// can replace it. The response is `Exited`.
-    Renew {
-        /// The child.
-        child: ChildKey,
-        /// The incarnation.
-        generation: u64,
-    },
-    /// Measure a child's message count and memory usage. The response is `Measured` with the same
-    /// generation.
-    Measure {
-        /// The child.
-        child: ChildKey,
-        /// The incarnation.
         generation: u64,
     },
     /// Set the state of the child's address.
@@ -184,8 +165,6 @@ impl<H, R> Command<H, R> {
             Command::CancelTimer { timer } => Command::CancelTimer { timer },
             Command::SetOwnRestart { child, restart } => Command::SetOwnRestart { child, restart },
             Command::Look { child, generation } => Command::Look { child, generation },
-            Command::Renew { child, generation } => Command::Renew { child, generation },
-            Command::Measure { child, generation } => Command::Measure { child, generation },
             Command::Mark { child, mark } => Command::Mark { child, mark },
             Command::DiscardQueue { child } => Command::DiscardQueue { child },
             Command::Reply { call, result } => Command::Reply { call, result },

@@ -17,14 +17,14 @@
 //!
 //! A supervisor without intake and work goes straight to step 3, which is OTP's behavior.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::command::TimerSubject;
+use super::operation::Kill;
 use super::supervisor::{Activity, QueuedSpawn};
 use super::{
-    Answer, CallId, ChildKey, ChildRole, ChildSpec, ExitCause, Machine, Reason, Report, Shutdown,
-    Status, Strategy,
+    Answer, CallId, ChildKey, ChildRole, ChildSpec, ExitCause, Machine, Reason, Shutdown, Status,
+    Strategy,
 };
 
 /// An action that only a driver with work in flight and a shutdown report has to execute.
@@ -46,8 +46,6 @@ pub(crate) enum DrainCommand {
     JoinRestartGroup { child: ChildKey },
     /// Record that the supervisor stops while this child is waiting for its restart.
     CancelRestart { child: ChildKey },
-    /// Record that this child has left its queue to a next incarnation that will not start.
-    CancelRenewal { child: ChildKey },
 }
 
 /// The state of the steps, for one incarnation of a supervisor.
@@ -59,14 +57,18 @@ pub(super) struct Drain<R> {
     wait: WaitForWork,
     /// Whether any child has been declared as intake, or has spawned work.
     has_had_intake: bool,
-    /// The intake that step 1 has selected, and that was not running at that time.
-    selected: HashSet<ChildKey>,
-    /// The intake that has been asked to stop.
-    asked: HashSet<ChildKey>,
-    /// The part of `asked` that has neither exited nor exceeded its time.
-    awaited: HashSet<ChildKey>,
-    /// The intake that a group restart awaits before its other children, in reverse start order.
-    of_group: VecDeque<ChildKey>,
+    /// The intake for which step 1 waits, in reverse start order. Some may have exited.
+    intake: VecDeque<ChildKey>,
+}
+
+/// What step 1 has done with a child, while the supervisor stops all its children.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Intake {
+    No,
+    /// It would have been stopped, but was not running.
+    Selected,
+    /// It has been asked to stop, and does not start again.
+    Asked,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,10 +87,7 @@ impl<R> Drain<R> {
             has_work: false,
             wait: WaitForWork::Idle,
             has_had_intake: false,
-            selected: HashSet::new(),
-            asked: HashSet::new(),
-            awaited: HashSet::new(),
-            of_group: VecDeque::new(),
+            intake: VecDeque::new(),
         }
     }
 }
@@ -111,7 +110,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Returns whether this incarnation of the supervisor will never start the child again.
     pub(crate) fn is_finished_with(&self, key: ChildKey) -> bool {
-        self.exit_cause().is_some() || self.has_ended() || self.is_asked_as_intake(key)
+        self.exit_cause().is_some() || self.has_ended() || self.intake_of(key) == Intake::Asked
     }
 
     /// Returns whether a requested shutdown is in steps 1 and 2.
@@ -146,33 +145,31 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Begins steps 1 and 2 for the group of a failed child. `stop_group_intake` awaits the intake.
-    pub(super) fn drain_group(&mut self, origin: ChildKey) {
+    pub(super) fn drain_group(&mut self, origin: ChildKey, now: Duration) {
         let after = (self.flags.strategy == Strategy::RestForOne).then_some(origin);
-        let intake = self.intake_after(after);
-        for &key in &intake {
+        for key in self.intake_after(after) {
             if self.is_running(key) {
-                self.tell_own_restart(key, self.restart_in_group(key));
-                self.command_end(key);
+                self.begin_stop(key, self.restart_in_group(key), now);
             }
+            self.drain.intake.push_back(key);
         }
-        self.drain.of_group = intake.into();
         self.command_drain(DrainCommand::DropWork);
     }
 
     /// Returns the next intake of the stopping group that has yet to exit.
     pub(super) fn next_intake_of_group(&mut self) -> Option<ChildKey> {
-        while let Some(&key) = self.drain.of_group.front() {
+        while let Some(&key) = self.drain.intake.front() {
             if self.is_live(key) {
                 return Some(key);
             }
-            self.drain.of_group.pop_front();
+            self.drain.intake.pop_front();
         }
         None
     }
 
     /// Returns whether a group restart is in step 1, which includes this child.
     pub(super) fn is_intake_of_group(&self, key: ChildKey) -> bool {
-        self.is_stopping_group() && self.drain.of_group.contains(&key)
+        self.is_stopping_group() && self.drain.intake.contains(&key)
     }
 
     /// Returns the children that stop in step 1, among all children or those after `after`.
@@ -207,20 +204,15 @@ impl<H, R: Reason> Machine<H, R> {
         self.drain.has_had_intake = true;
 
         let is_used = !self.stops_together();
-        let is_intake = stops_first(&child.spec, is_used) || self.is_selected_as_intake(key);
+        let is_intake = stops_first(&child.spec, is_used) || self.intake_of(key) != Intake::No;
         if is_intake && self.drain.cause.is_some() {
             self.stop_intake(key, now);
         }
     }
 
-    /// Returns whether step 1 would have stopped this child, had it been running.
-    fn is_selected_as_intake(&self, key: ChildKey) -> bool {
-        self.drain.selected.contains(&key)
-    }
-
-    /// Returns whether step 1 has asked this child to stop.
-    pub(super) fn is_asked_as_intake(&self, key: ChildKey) -> bool {
-        self.drain.asked.contains(&key)
+    fn intake_of(&self, key: ChildKey) -> Intake {
+        let child = self.children.get(key);
+        child.map_or(Intake::No, |child| child.intake)
     }
 
     pub(crate) fn is_live(&self, key: ChildKey) -> bool {
@@ -233,86 +225,60 @@ impl<H, R: Reason> Machine<H, R> {
         child.is_some_and(|child| child.status() == Status::Running)
     }
 
-    /// Asks intake to stop if it is running, and otherwise remembers it.
+    /// Asks intake to stop if it has started, and otherwise remembers it.
     fn stop_intake(&mut self, key: ChildKey, now: Duration) {
-        if self.is_running(key) {
+        let Some(child) = self.children.get_mut(key) else {
+            return;
+        };
+        if child.intake == Intake::Asked {
+            return;
+        }
+        child.intake = Intake::Selected;
+        if matches!(child.status(), Status::Running | Status::Stopping) {
             self.ask_intake(key, now);
-        } else {
-            self.drain.selected.insert(key);
         }
     }
 
     /// Completes step 1 for the intake that is still starting when step 3 could begin. A spawn is
     /// stopped at the end of its start instead; see `is_starting_spawn`.
     pub(super) fn stop_starting_intake(&mut self, now: Duration) {
-        let is_starting_intake = |key: &ChildKey| {
-            self.is_selected_as_intake(*key)
-                && self.children.get(*key).is_some_and(|child| {
-                    let is_starting = child.status() == Status::Starting && !child.is_start_overdue;
-                    is_starting && !child.spec.is_spawn()
-                })
-        };
-        let watched = self.starts_out_of_turn.keys().copied();
-        let intake: Vec<_> = watched.filter(is_starting_intake).collect();
-        for key in intake {
-            self.ask_intake(key, now);
-        }
-    }
-
-    /// Asks a child to stop, without making that the supervisor's activity.
-    fn ask_intake(&mut self, key: ChildKey, now: Duration) {
-        if !self.drain.asked.insert(key) {
+        if !self.drain.has_had_intake {
             return;
         }
-
-        if let Some(cause) = &self.drain.cause {
-            self.tell_own_restart(key, self.restart_after_end(key, cause));
-        }
-        self.command_end(key);
-        self.drain.awaited.insert(key);
-        if let Some(timeout) = self.intake_timeout(key) {
-            self.set_timer(TimerSubject::Intake(key), now.saturating_add(timeout));
+        for key in self.starting_children() {
+            let child = self.children.get(key);
+            if child.is_some_and(|child| child.intake == Intake::Selected && !child.spec.is_spawn())
+            {
+                self.ask_intake(key, now);
+            }
         }
     }
 
-    /// Returns how long step 1 waits for a child, or `None` if there is no limit.
-    fn intake_timeout(&self, key: ChildKey) -> Option<Duration> {
-        let spec = &self.children.get(key)?.spec;
-        match spec.shutdown {
-            Shutdown::BrutalKill => self.flags.hung_after,
-            Shutdown::Timeout(own) => Some(own),
-            Shutdown::Infinity => None,
-        }
-    }
-
-    /// Kills intake that has exceeded its time. If it hangs even then, step 3 deals with it.
-    pub(super) fn handle_intake_deadline(&mut self, key: ChildKey) {
-        if self.drain.awaited.remove(&key)
-            && let Some(child) = self.children.get(key)
-            && child.spec.shutdown != Shutdown::BrutalKill
+    /// Stops a live child, without making that the supervisor's activity.
+    fn ask_intake(&mut self, key: ChildKey, now: Duration) {
+        if let Some(child) = self.children.get_mut(key)
+            && let Some(cause) = &self.drain.cause
         {
-            let stalled = Report::Stalled {
-                id: child.spec.id.clone(),
-                generation: child.generation,
-                waited: self.intake_timeout(key).unwrap_or_default(),
-                starting: false,
-            };
-            self.report(key, stalled);
-            self.kill(key);
+            child.intake = Intake::Asked;
+            self.begin_stop(key, self.restart_after_end(key, cause), now);
+            self.drain.intake.push_back(key);
         }
     }
 
-    /// Ends the wait of step 1 for a child that another deadline has killed.
-    pub(super) fn stop_awaiting_intake(&mut self, key: ChildKey) {
-        self.drain.awaited.remove(&key);
+    /// Returns whether step 1 of a shutdown is incomplete. Step 3 deals with intake that hangs.
+    fn awaits_intake(&mut self) -> bool {
+        while let Some(&key) = self.drain.intake.front() {
+            let child = self.children.get(key).filter(|c| c.kill != Kill::Ignored);
+            if child.is_some_and(|child| child.status() == Status::Stopping) {
+                return true;
+            }
+            self.drain.intake.pop_front();
+        }
+        false
     }
 
-    /// Records the exit of a child. Returns whether step 1 had asked for it.
-    pub(super) fn note_exit_in_drain(&mut self, key: ChildKey) -> bool {
-        if self.drain.cause.is_none() {
-            return false;
-        }
-
+    /// Records the exit of a child.
+    pub(super) fn note_exit_in_drain(&mut self, key: ChildKey) {
         // The source of the work is gone, or it may have been in that subtree.
         if self.drain.wait == WaitForWork::Expired
             && let Some(child) = self.children.get(key)
@@ -320,9 +286,6 @@ impl<H, R: Reason> Machine<H, R> {
         {
             self.drain.wait = WaitForWork::Idle;
         }
-
-        self.drain.awaited.remove(&key);
-        self.drain.asked.contains(&key)
     }
 
     /// Handles the response to `AwaitWork`.
@@ -336,7 +299,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Returns whether step 3 may proceed. If it may not, a later event resumes it.
     pub(super) fn poll_drain(&mut self) -> bool {
-        if !self.drain.awaited.is_empty() || self.is_starting_spawn() {
+        if self.awaits_intake() || self.is_starting_spawn() {
             return false;
         }
         match self.drain.wait {

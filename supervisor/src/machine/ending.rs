@@ -15,47 +15,34 @@ impl<H, R: Reason> Machine<H, R> {
     /// The *drain* stops the children that bring in work, and waits for the work in flight; see
     /// `draining`. If it is incomplete, `stop_all_from` stops the other children later.
     pub(super) fn begin_shutdown(&mut self, cause: ExitCause<R>, now: Duration) {
-        // `cancel_restarts` below only records the pending restarts for the shutdown report. `stop`
-        // cancels their backoffs.
-        let busy_with = match self.activity {
+        match self.activity {
             Activity::Drain { .. }
             | Activity::StopAll { .. }
             | Activity::StopTogether { .. }
             | Activity::Ended => return,
-            Activity::NotBegun | Activity::Idle | Activity::Change => None,
-            Activity::StartAll { starting } | Activity::StartGroup { starting } => Some(starting),
-            Activity::RestartOne { child } => Some(child),
-            Activity::StopGroup { stopping, .. } => Some(stopping),
-            Activity::StartForCall { call, child, .. }
-            | Activity::TerminateForCall { call, child, .. } => {
+            Activity::StartForCall { call, .. } | Activity::TerminateForCall { call, .. } => {
                 self.reply(call, Err(AdminError::ShuttingDown));
-                Some(child)
             }
-        };
+            _ => {}
+        }
+        let stopping = self.busy_with().filter(|key| {
+            let child = self.children.get(*key);
+            child.is_some_and(|child| child.status() == Status::Stopping)
+        });
         self.start_queued_spawns(&cause, now);
 
         self.refuse_waiting_calls();
         self.begin_drain(cause.clone(), now);
+
+        // This only records the pending restarts for the report. `stop` cancels their backoffs.
         self.cancel_restarts();
         self.close_addresses_without_instance(&cause);
-
-        // The busy child keeps its deadline, although its activity ends here.
-        let status = busy_with.and_then(|key| Some(self.children.get(key)?.status()));
-        let busy_with = busy_with.filter(|_| status.is_some_and(Status::is_live));
-        let is_starting = status == Some(Status::Starting);
-        if let Some(starting) = busy_with.filter(|_| is_starting) {
-            self.hand_over_deadline(starting);
-        }
 
         // Intake stops first even if it is starting. The cleanup of later children may need any
         // other starting child.
         self.stop_starting_intake(now);
 
-        let stopping = busy_with.filter(|_| !is_starting);
         if self.stops_together() && self.poll_drain() {
-            if let Some(stopping) = stopping {
-                self.hand_over_deadline(stopping);
-            }
             return self.stop_together(cause, now);
         }
 
@@ -102,7 +89,6 @@ impl<H, R: Reason> Machine<H, R> {
                 Some(Status::Stopped) if is_unreached && !self.is_held(child) => {
                     self.command_drain(DrainCommand::CancelRestart { child })
                 }
-                Some(Status::Ended) => self.cancel_renewal(child),
                 _ => {}
             }
         }
@@ -118,7 +104,6 @@ impl<H, R: Reason> Machine<H, R> {
         // The drain is polled again after each awaited child, which may have left new work behind.
         // A later event resumes the shutdown at `next`.
         if !self.poll_drain() {
-            self.clear_deadline();
             self.activity = Activity::Drain { cause, next };
             return;
         }
@@ -161,7 +146,6 @@ impl<H, R: Reason> Machine<H, R> {
         }
 
         self.refuse_waiting_calls();
-        self.clear_deadline();
         let cause = ExitCause::Killed;
 
         // For a kill, this only records the cause. No work in flight is awaited.
@@ -171,7 +155,6 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     pub(super) fn end(&mut self, cause: ExitCause<R>) {
-        self.clear_deadline();
         self.activity = Activity::Ended;
         self.command(Command::Exit(cause));
     }

@@ -65,17 +65,6 @@ pub enum Event<H, R> {
         /// The first unavailable dependency, or `None` if all are available.
         missing: Option<Arc<str>>,
     },
-    /// The response to [`Command::Measure`](super::Command::Measure).
-    Measured {
-        /// The child.
-        child: ChildKey,
-        /// The incarnation, as in the command.
-        generation: u64,
-        /// How many messages its address has handled, over all incarnations.
-        handled: u64,
-        /// How much memory it holds, in bytes, if that is known.
-        memory: Option<u64>,
-    },
     /// An administration call. The response is a `Reply` with the same ID. While the supervisor
     /// starts or stops a child, calls are queued, as in OTP.
     Call {
@@ -119,9 +108,9 @@ pub enum Request<H> {
     /// Like `TerminateChild`, but fails with `Restarting` if that would cancel the restart of the
     /// child's group.
     TerminateAlone(ChildKey),
-    /// Like `TerminateAlone`, but a child that awaits its group keeps its place and its queue.
-    /// It fails with `Restarting` for any child that waits for its own restart.
-    TerminateForRestart(ChildKey),
+    /// Stops a child if it runs, and starts it again with its queue. A child that awaits its group
+    /// keeps its place there. It fails with `Restarting` for a child that waits for its own restart.
+    ReplaceChild(ChildKey),
     /// Starts a child that does not run.
     RestartChild(Target),
     /// Removes the spec of a child that does not run.

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{ChildSpec, Machine, Reason, Shutdown, Status, Strategy};
+use super::{ChildSpec, Machine, Reason, Shutdown, Strategy};
 use crate::machine::ChildKey;
 use crate::policy::Need;
 use crate::policy::Recycle;
@@ -17,8 +17,7 @@ use crate::policy::Recycle;
 )]
 pub struct Extras {
     /// Whether the specification is removed when the child exits permanently, which frees its ID.
-    /// Under [`Strategy::Dynamic`] this applies to all children. Even if a change lists such a
-    /// child, the supervisor's next incarnation does not have it.
+    /// Under [`Strategy::Dynamic`] this applies to all children.
     pub leaves: bool,
     /// Whether the child's failures are isolated: they restart no sibling, and do not count toward
     /// the supervisor's intensity. Only the child's backoff limits them.
@@ -83,6 +82,10 @@ impl ChildSpec {
         extras.is_some_and(|extras| extras.has_own_deadline)
     }
 
+    pub(crate) fn recycle(&self) -> Option<&Recycle> {
+        self.extras.as_ref()?.recycle.as_ref()
+    }
+
     pub(crate) fn leaves(&self) -> bool {
         self.extras.as_ref().is_some_and(|extras| extras.leaves)
     }
@@ -94,17 +97,16 @@ impl ChildSpec {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Changes how a child is stopped, unless it is gone or its stop has begun. Poll the commands
+    /// Changes the policies of a child. A stop that has begun keeps its deadline. Poll the commands
     /// afterwards.
-    pub(crate) fn change_stop(
+    pub(crate) fn change_child(
         &mut self,
         key: ChildKey,
         now: Duration,
         change: impl FnOnce(&mut ChildSpec),
     ) {
         // A sweep stops every child, although it may not have reached this one yet.
-        let child = self.children.get(key).filter(|_| !self.is_sweeping());
-        if let Some(child) = child.filter(|child| child.status() != Status::Stopping) {
+        if let Some(child) = self.children.get(key).filter(|_| !self.is_sweeping()) {
             let mut spec = child.spec().clone();
             change(&mut spec);
             self.children.set_spec(key, spec);

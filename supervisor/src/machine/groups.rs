@@ -19,7 +19,7 @@ impl<H, R: Reason> Machine<H, R> {
         // the old children, so it may wait for the new ones.
         let is_new_failure = self.visit(origin).is_some_and(Child::note_group_stop);
         if is_new_failure {
-            self.drain_group(origin);
+            self.drain_group(origin, now);
         }
 
         // The restart would bring back the intake that the shutdown has stopped.
@@ -226,29 +226,6 @@ impl<H, R: Reason> Machine<H, R> {
         } else {
             self.children.set_status(key, Status::AwaitingGroup);
         }
-    }
-
-    /// Returns the first child that awaits a group restart which will not reach it, because the
-    /// strategy or the start order has changed during a backoff. `previous` is the last result.
-    pub(super) fn next_without_group(&self, previous: Option<ChildKey>) -> Option<ChildKey> {
-        // Since the last search, only the start of `previous` can have led to a new group restart.
-        let previous = previous.filter(|key| self.children.get(*key).is_some());
-        let is_later_restart_excluded = previous.is_some();
-
-        let mut first_awaiting = None;
-        let mut next = previous.or(self.children.first());
-        while let Some(key) = next {
-            match self.children.get(key)?.status() {
-                Status::AwaitingGroup if is_later_restart_excluded => return Some(key),
-                Status::AwaitingGroup => first_awaiting = first_awaiting.or(Some(key)),
-                Status::Restarting if self.takes_siblings(key) => {
-                    return first_awaiting.filter(|_| self.flags.strategy == Strategy::RestForOne);
-                }
-                _ => {}
-            }
-            next = self.children.later(key);
-        }
-        first_awaiting
     }
 
     /// Cancels a group restart. Siblings that were not yet restarted remain stopped, as in OTP.

@@ -6,11 +6,12 @@
 //! - The restart of its group or supervisor leaves it out. A group that waits for its restart
 //!   starts without it.
 //! - If the supervisor is busy, that call asks the child to stop at once, and is answered at the
-//!   child's exit. The call still takes its turn, which sets the deadline and settles the child.
+//!   child's exit. The call still takes its turn, which settles the child.
 //!   The driver ignores the second reply.
 
 use std::collections::HashMap;
 use std::sync::Weak;
+use std::time::Duration;
 
 use super::draining::DrainCommand;
 use super::{Answer, CallId, ChildKey, Machine, Reason, Restart};
@@ -64,21 +65,18 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Asks a held child to stop, if the call that terminates it cannot be handled now.
-    pub(super) fn stop_ahead_of_turn(&mut self, key: ChildKey, call: CallId) {
+    pub(super) fn stop_ahead_of_turn(&mut self, key: ChildKey, call: CallId, now: Duration) {
         if !self.is_idle() && self.is_held(key) && self.is_running(key) {
             self.holds.asked.insert(key, call);
-            self.tell_own_restart(key, Restart::Temporary);
-            self.command_end(key);
+            self.begin_stop(key, Restart::Temporary, now);
             self.command_drain(DrainCommand::StopConnections { child: key, call });
         }
     }
 
-    /// Handles the exit of a child that may have been asked ahead of its turn. It must be called
-    /// before the child's status changes.
+    /// Handles the exit of a child that may have been asked ahead of its turn.
     pub(super) fn answer_ahead_of_turn(&mut self, key: ChildKey) {
         if !self.holds.asked.is_empty()
             && let Some(call) = self.holds.asked.remove(&key)
-            && self.is_running(key)
         {
             self.close_address(key);
             self.reply(call, Ok(Answer::Done));

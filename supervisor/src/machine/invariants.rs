@@ -5,8 +5,8 @@
 //! [`Children`](super::children::Children) records. When the supervisor becomes idle, each changed
 //! child is checked once more, for the invariants that hold only then.
 
-use super::supervisor::{Activity, DeadlinePurpose};
-use super::{Child, ChildKey, Machine, Reason, Status};
+use super::supervisor::Activity;
+use super::{Child, Machine, Reason, Status};
 
 impl<H, R: Reason> Machine<H, R> {
     /// # Panics
@@ -18,9 +18,6 @@ impl<H, R: Reason> Machine<H, R> {
         });
         self.assert("nothing waits while the supervisor is idle", |m| {
             m.nothing_waits_while_idle()
-        });
-        self.assert("a deadline belongs to what is under way", |m| {
-            m.deadline_belongs_to_what_is_under_way()
         });
         self.assert("the counts match the existing children", |m| {
             m.children.counts_are_possible()
@@ -54,8 +51,12 @@ impl<H, R: Reason> Machine<H, R> {
                 waits_for_a_backoff_only_to_restart(child),
             );
             holds(
-                "one child at a time starts or stops",
-                self.is_the_one_that_starts_or_stops(key, child),
+                "only a live child has a deadline",
+                child.deadline.is_none() || child.status().is_live(),
+            );
+            holds(
+                "a stop ahead of its turn has a cause",
+                child.status() != Status::Stopping || !self.is_idle() || self.is_finished_with(key),
             );
             holds(
                 "an idle supervisor has no child left to handle",
@@ -79,49 +80,12 @@ impl<H, R: Reason> Machine<H, R> {
             | Activity::TerminateForCall { child: key, .. }
             | Activity::StopAll { stopping: key, .. } => is(key, Status::Stopping),
             Activity::StopTogether { left, .. } => (1..=self.children.len()).contains(&left),
-            Activity::NotBegun
-            | Activity::Idle
-            | Activity::Change
-            | Activity::Drain { .. }
-            | Activity::Ended => true,
+            Activity::NotBegun | Activity::Idle | Activity::Drain { .. } | Activity::Ended => true,
         }
     }
 
     fn nothing_waits_while_idle(&self) -> bool {
         !self.is_idle() || self.is_inbox_empty()
-    }
-
-    fn deadline_belongs_to_what_is_under_way(&self) -> bool {
-        let Some(deadline) = self.deadline else {
-            return true;
-        };
-        match self.activity {
-            Activity::NotBegun
-            | Activity::Idle
-            | Activity::Change
-            | Activity::Drain { .. }
-            | Activity::Ended => false,
-            Activity::StartAll { .. }
-            | Activity::StartGroup { .. }
-            | Activity::StartForCall { .. }
-            | Activity::RestartOne { .. } => deadline.purpose != DeadlinePurpose::Stop,
-            Activity::StopGroup { .. }
-            | Activity::TerminateForCall { .. }
-            | Activity::StopAll { .. }
-            | Activity::StopTogether { .. } => deadline.purpose != DeadlinePurpose::Start,
-        }
-    }
-
-    fn is_the_one_that_starts_or_stops(&self, key: ChildKey, child: &Child<H, R>) -> bool {
-        let is_together = matches!(self.activity, Activity::StopTogether { .. });
-        let is_awaited = self.busy_with() == Some(key);
-        match child.status() {
-            Status::Starting if is_together => false,
-            Status::Starting if self.is_asked_as_intake(key) => true,
-            Status::Starting => is_awaited || self.starts_out_of_turn.contains_key(&key),
-            Status::Stopping => is_awaited || is_together,
-            _ => true,
-        }
     }
 }
 
@@ -154,7 +118,7 @@ mod tests {
     use treewarden_runtime::ExitReason;
 
     use super::*;
-    use crate::machine::{ChildSpec, Command, Event, Flags, Strategy};
+    use crate::machine::{ChildKey, ChildSpec, Command, Event, Flags, Strategy};
 
     type TestMachine = Machine<(), ExitReason>;
 
@@ -193,7 +157,7 @@ mod tests {
         check("an idle supervisor has no child left", |machine, [a, _]| {
             machine.children.set_status(a, Status::Restarting);
         });
-        check("one child at a time", |machine, [_, b]| {
+        check("a stop ahead of its turn", |machine, [_, b]| {
             machine.children.set_status(b, Status::Stopping);
         });
         check("the reason of an end", |machine, [a, _]| {
@@ -201,11 +165,6 @@ mod tests {
         });
         check("the activity waits for", |machine, [a, _]| {
             machine.activity = Activity::RestartOne { child: a };
-        });
-        check("a deadline belongs to", |machine, _| {
-            let purpose = DeadlinePurpose::Stop;
-            let after = Duration::from_secs(1);
-            machine.set_deadline(purpose, after, Duration::ZERO);
         });
     }
 }

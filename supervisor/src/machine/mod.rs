@@ -16,35 +16,32 @@
 //! unless they are requested. The machine does one thing at a time. While a child is being started
 //! or stopped, exits, retries and calls wait in an inbox, as they would in the mailbox of OTP's
 //! process. Only [`Event::Shutdown`] and [`Event::Kill`] overtake them, and may interrupt a start.
-//! A recycled child, and a dependency of the child that the machine waits for, start again at once.
+//! A dependency of the child that the machine waits for starts again at once.
 //!
 //! The cost of an event of one child does not depend on the number of siblings. The cost of a group
 //! restart or a shutdown is proportional to the size of the group.
 
 // - `restart`, `restarting`, `groups`: the policy ([`Restart::decide`]), its execution, and its
 //   effect on siblings.
+// - `operation`: the start or stop of one child, and its deadline.
 // - `starting`, `stopping`, `ending`: starting children, stopping one, and stopping all.
 // - `together`: stopping or killing all children concurrently.
 // - `settling`: leaving a child stopped, and the automatic shutdown that may follow.
 // - `draining`: the order of intake, work in flight and the other children in every stop.
 // - `holding`: keeping a child stopped for a shutdown plan, or after an abort.
 // - `needs`: restarts that wait for a child's dependencies.
-// - `renewal`: recycling of children that have not failed.
 // - `using`: the start order of children that use their siblings.
 // - `out_of_turn`: starts that must not wait for the current activity.
 // - `own_restart`: closing the addresses of children that will not be restarted.
-// - `deadlines`: expired start and stop deadlines.
 // - `endurance`: the number of crashes after which a whole tree gives up.
 // - `extras`: rarely used child settings.
-// - `administration`, `changing`: calls, and changes of specifications at run time.
+// - `administration`: calls, and changes of specifications at run time.
 // - `invariants`: the invariants between events, checked in debug builds.
 
 mod administration;
 mod backoff;
-mod changing;
 mod children;
 mod command;
-mod deadlines;
 mod draining;
 mod ending;
 mod endurance;
@@ -58,10 +55,10 @@ mod intensity;
 #[cfg(debug_assertions)]
 mod invariants;
 mod needs;
+mod operation;
 mod out_of_turn;
 mod own_restart;
 mod reason;
-mod renewal;
 mod restart;
 mod restarting;
 mod settling;
@@ -76,7 +73,6 @@ mod together;
 mod using;
 
 pub use backoff::Backoff;
-pub use changing::Changed;
 pub(crate) use children::NO_CHILD;
 pub use children::{Child, ChildKey, Failed, Status};
 pub use command::{
@@ -92,7 +88,6 @@ pub(crate) use holding::Hold;
 pub use intensity::{Intensity, Resolution};
 pub(crate) use needs::LOOK_EVERY;
 pub use reason::{ExitClass, Reason};
-pub use renewal::Due;
 pub use restart::{Restart, RestartDecision};
 pub use shutdown::Shutdown;
 pub use significant::AutoShutdown;
@@ -100,4 +95,3 @@ pub use spec::{ChildRole, ChildSpec, QueueFate, SpecError};
 pub use strategy::Strategy;
 pub use supervisor::Machine;
 pub(crate) use supervisor::Output;
-pub(crate) use using::ids_in;

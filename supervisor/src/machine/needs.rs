@@ -71,7 +71,7 @@ impl ChildSpec {
 
     /// Rejects a dependency on a sibling that does not start earlier. This prevents two children
     /// from waiting for each other.
-    pub(super) fn check_needs(&self, is_before: impl Fn(&str) -> bool) -> Result<(), SpecError> {
+    pub(crate) fn check_needs(&self, is_before: impl Fn(&str) -> bool) -> Result<(), SpecError> {
         let is_wrong = |need: &&Need| need.is_sibling() && !is_before(need.name());
         match self.needs().iter().find(is_wrong) {
             None => Ok(()),

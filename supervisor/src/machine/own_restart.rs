@@ -90,7 +90,7 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Sends a child supervisor the restart type for its next exit, if the type has changed.
-    pub(super) fn tell_own_restart(&mut self, key: ChildKey, restart: Restart) {
+    pub(crate) fn tell_own_restart(&mut self, key: ChildKey, restart: Restart) {
         let Some(child) = self.children.get_mut(key) else {
             return;
         };
@@ -145,21 +145,6 @@ impl<H, R: Reason> Machine<H, R> {
         !matches!(cause, ExitCause::Killed)
             && self.flags.strategy != Strategy::Dynamic
             && self.is_restarted_after(cause)
-    }
-
-    /// Returns whether a restart that is under way includes this child. A renewed child must then
-    /// join the restart group again, because its start has ended its membership.
-    pub(super) fn is_about_to_restart(&self, key: ChildKey) -> bool {
-        if let Some(cause) = self.exit_cause() {
-            return self.has_group_at_exit(cause);
-        }
-        let first = match self.activity {
-            Activity::StopGroup { origin, .. } => self.first_in_group(origin),
-            _ => self.delayed_group,
-        };
-        first.is_some_and(|first| {
-            self.children.get(first).is_some() && !self.children.is_before(key, first)
-        })
     }
 
     /// Puts `first` and all later children into the restart group.

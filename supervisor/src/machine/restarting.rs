@@ -22,17 +22,6 @@ impl<H, R: Reason> Machine<H, R> {
 
         // While the whole program shuts down, a permanent child is treated as transient.
         let decision = child.spec.restart.in_force(winds_down).decide(class);
-        let generation = child.generation;
-
-        // An exit for recycling is no failure, and counts toward no limit. The work in flight of a
-        // shutdown may still need the child.
-        if self.is_renewed(key, generation, class) {
-            return self.start_renewed(key, now);
-        }
-
-        let Some(child) = self.children.get_mut(key) else {
-            return;
-        };
 
         // The history also has orderly exits that cause a restart, because they can explain why the
         // supervisor gives up. `give_up` takes its reason from there.

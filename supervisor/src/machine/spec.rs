@@ -115,8 +115,16 @@ pub enum SpecError {
         /// The id of the child.
         id: Arc<str>,
     },
-    /// A supervisor cannot be changed to or from the dynamic strategy.
-    DynamicForEver,
+    /// A [change](crate::Tree::change) has another strategy than the running supervisor.
+    OtherStrategy,
+    /// A [change](crate::Tree::change) lists the children in another order.
+    OtherOrder,
+    /// A [change](crate::Tree::change) lists a child that the supervisor was not specified with, or
+    /// gives it another factory, mailbox, dispatcher, `drain` or handler budget.
+    OtherChild {
+        /// The id of the child.
+        id: Arc<str>,
+    },
     /// A child waits for a sibling that does not start before it.
     UnknownNeed {
         /// The id of the child.
@@ -148,8 +156,15 @@ impl fmt::Display for SpecError {
                 f,
                 "child {id:?} waits for {need:?}, and no sibling of that name starts before it; add {need:?} first, or use Need::probe"
             ),
-            SpecError::DynamicForEver => f.write_str(
-                "a dynamic supervisor cannot be changed to another strategy, or the reverse; start a new supervisor",
+            SpecError::OtherStrategy => f.write_str(
+                "the strategy of a running supervisor cannot be changed; start a new supervisor",
+            ),
+            SpecError::OtherOrder => f.write_str(
+                "the order of a running supervisor's children cannot be changed; list them in their start order",
+            ),
+            SpecError::OtherChild { id } => write!(
+                f,
+                "child {id:?} is new, or differs in more than its policies; list a clone of the running child or leave it out, and use `start_child` to add or replace one"
             ),
             SpecError::SignificantAndPermanent { id } => {
                 write!(

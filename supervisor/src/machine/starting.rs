@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use super::operation::Kill;
 use super::settling::Settles;
-use super::supervisor::{Activity, DeadlinePurpose};
+use super::supervisor::Activity;
 use super::{
-    AdminError, Answer, ChildKey, Command, ExitCause, Machine, Mark, Reason, Report, Restart,
-    Status,
+    AdminError, Answer, ChildKey, Command, ExitCause, Machine, Mark, Reason, Report, Status,
 };
 
 impl<H, R: Reason> Machine<H, R> {
@@ -60,64 +60,29 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Commands the start of the next incarnation.
-    pub(super) fn start(&mut self, key: ChildKey, now: Duration) {
-        self.children.set_status(key, Status::Starting);
-        let Some(child) = self.visit(key) else { return };
-        child.generation += 1;
-        child.is_start_overdue = false;
-        child.has_failed_permanently = false;
-        child.has_declined = false;
-        child.awaits_deleted = false;
-        let generation = child.generation;
-        let timeout = child.spec.start_timeout;
-        let restart = child.spec.restart;
-        self.tell_own_restart(key, restart);
-        self.command(Command::Start {
-            child: key,
-            generation,
-        });
-        if self.is_out_of_turn(key) {
-            self.watch_start(key, timeout, now);
-        } else if let Some(timeout) = timeout {
-            self.set_deadline(DeadlinePurpose::Start, timeout, now);
-        }
-    }
-
-    /// Cancels the deadline of a start that has ended.
-    fn clear_start_deadline(&mut self, key: ChildKey) {
-        if self.is_out_of_turn(key) {
-            self.forget_start_out_of_turn(key);
-        } else {
-            self.clear_deadline();
-        }
-    }
-
     /// Marks a starting child as running, and continues the activity that has started it.
     pub(super) fn handle_started(&mut self, key: ChildKey, generation: u64, now: Duration) {
         let Some(child) = self.visit(key) else { return };
-        if child.generation != generation || child.is_start_overdue {
+
+        // A child that has been killed for its timeout has failed to start, whatever it reports.
+        if child.generation != generation || child.kill != Kill::No {
             return;
         }
 
-        // A child that was stopped while starting may still report that it started. From then on,
-        // only the deadline of that stop applies.
-        match child.status() {
-            Status::Starting => {}
-            Status::Stopping => return self.forget_start_out_of_turn(key),
-            _ => return,
+        child.is_unready = false;
+
+        // The child may have been stopped in the meantime, or the driver has replaced it.
+        if child.status() != Status::Starting {
+            return self.end_start_deadline(key);
         }
 
         child.started_at = now;
         let id = child.spec.id.clone();
-        let has_extras = child.spec.extras.is_some();
         let brings_work = child.spec.brings_work();
+        let has_deadline = child.deadline.is_some();
         self.children.set_status(key, Status::Running);
-        self.clear_start_deadline(key);
-
-        // Only a child with extras can have a recycling policy.
-        if has_extras {
-            self.expect_renewal(key, now);
+        if has_deadline {
+            self.end_start_deadline(key);
         }
 
         // A child that brings in new work may have to stop again at once, if a shutdown has begun
@@ -143,29 +108,30 @@ impl<H, R: Reason> Machine<H, R> {
     /// Handles a child that declined to start. Its specification is kept, unless it could never be
     /// started again.
     pub(super) fn handle_ignored(&mut self, key: ChildKey, generation: u64, now: Duration) {
-        let is_shutting_down = self.exit_cause().is_some();
         let Some(child) = self
             .visit(key)
             .filter(|child| child.generation == generation)
         else {
             return;
         };
-        match child.status() {
-            Status::Starting if !is_shutting_down => {}
-            // The child has been asked to stop, or is about to be, so this event is its exit.
-            Status::Starting | Status::Stopping => {
-                self.note_exit_in_drain(key);
-                self.forget_out_of_turn(key);
-                return self.handle_stopped_without_reason(key, now);
-            }
-            _ => return,
+        if !child.status().is_live() {
+            return;
+        }
+        let is_stopping = child.status() == Status::Stopping;
+        let id = child.spec.id.clone();
+        self.end_operation(key);
+
+        // The child has been asked to stop, or is about to be, so this event is its exit.
+        if is_stopping || self.exit_cause().is_some() {
+            self.report(key, Report::Stopped { id, generation });
+            return self.proceed_after_stop(key, None, now);
         }
 
-        child.has_declined = true;
-        let id = child.spec.id.clone();
+        if let Some(child) = self.children.get_mut(key) {
+            child.has_declined = true;
+        }
         // The successor is read now, because the child may be removed below.
         let later = self.children.later(key);
-        self.clear_start_deadline(key);
         self.report(key, Report::Ignored { id, generation });
         if self.is_out_of_turn(key) {
             return self.settle(key, Settles::Otherwise, now);
@@ -194,7 +160,6 @@ impl<H, R: Reason> Machine<H, R> {
     /// Handles the exit of a child that was still starting. The activity that has started it
     /// decides whether the start is retried. The caller has checked the generation and the status.
     pub(super) fn handle_start_failed(&mut self, key: ChildKey, reason: R, now: Duration) {
-        self.clear_start_deadline(key);
         self.children.set_status(key, Status::Stopped);
         let Some(child) = self.visit(key) else { return };
         child.record_failure(now, reason.clone());
@@ -202,11 +167,7 @@ impl<H, R: Reason> Machine<H, R> {
         child.has_failed_permanently = reason.is_permanent();
         let id = child.spec.id.clone();
         let generation = child.generation;
-
-        // Recycling starts a temporary child again, but no failure does.
-        let is_final = reason.is_permanent()
-            || (child.spec.restart == Restart::Temporary
-                && self.is_asked_to_renew(key, generation - 1));
+        let is_final = reason.is_permanent();
         self.report(
             key,
             Report::StartFailed {
@@ -217,7 +178,11 @@ impl<H, R: Reason> Machine<H, R> {
         );
 
         match self.activity {
-            _ if self.is_out_of_turn(key) => self.retry_out_of_turn(key, generation, is_final, now),
+            _ if self.is_out_of_turn(key) && is_final => self.settle_failed_restart(key, now),
+            _ if self.is_out_of_turn(key) => {
+                self.await_restart(key, Status::Restarting);
+                self.try_again_later(key, generation);
+            }
             // This supervisor does not retry. It stops the children that have already started.
             Activity::StartAll { .. } => {
                 self.begin_shutdown(ExitCause::StartFailed { id, reason }, now)
@@ -265,7 +230,7 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Leaves a child stopped after a restart whose failure is final.
-    pub(super) fn settle_failed_restart(&mut self, key: ChildKey, now: Duration) {
+    fn settle_failed_restart(&mut self, key: ChildKey, now: Duration) {
         self.settle(key, Settles::ByOwnEnd, now);
         self.await_deleted_dependency(key);
     }

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use super::draining::DrainCommand;
 use super::settling::Settles;
-use super::supervisor::{Activity, DeadlinePurpose};
+use super::supervisor::Activity;
 use super::{
-    Answer, CallId, ChildKey, Command, ExitCause, ExitClass, Machine, Reason, Report, Restart,
+    AdminError, Answer, CallId, ChildKey, ExitCause, ExitClass, Machine, Reason, Report, Restart,
     Shutdown, Status,
 };
 
@@ -20,7 +20,7 @@ pub(super) enum Stopping {
 }
 
 impl<H, R: Reason> Machine<H, R> {
-    /// Stops or kills a child according to its specification, and sets the deadline.
+    /// Ends whatever a child is doing, including a pending restart.
     /// `restart_after` is the restart type that applies to this exit.
     ///
     /// If it returns [`Stopping::Done`], the child's status is unchanged, and the caller must set
@@ -34,40 +34,9 @@ impl<H, R: Reason> Machine<H, R> {
         let Some(child) = self.visit(key) else {
             return Stopping::Done;
         };
-        let shutdown = child.spec.shutdown;
-        let status = child.status();
-        let is_killed_in_start = child.is_start_overdue;
-
-        // A long run resets the backoff, even though it ends with a stop.
-        if status == Status::Running {
-            self.note_end_of_run(key, now);
-        }
-
-        match status {
-            Status::Starting | Status::Running => {
-                // A starting child also keeps its own deadline; see `out_of_turn`.
-                self.order_to_end(key, restart_after);
-                match shutdown {
-                    Shutdown::Timeout(after) => {
-                        self.set_deadline(DeadlinePurpose::Stop, after, now)
-                    }
-                    Shutdown::BrutalKill => self.expect_end_of_killed(now),
-                    Shutdown::Infinity if is_killed_in_start => self.expect_end_of_killed(now),
-                    Shutdown::Infinity => {}
-                }
-                Stopping::Waits
-            }
-            // The stop and its deadline stand. Only whether another incarnation follows may have
-            // changed.
-            Status::Stopping => {
-                self.tell_own_restart(key, restart_after);
-
-                // The child was reported as hung before this shutdown, which may now abandon it.
-                let is_killed_by_now = is_killed_in_start || shutdown != Shutdown::Infinity;
-                let has_no_deadline_left = self.deadline.is_none() && is_killed_by_now;
-                if has_no_deadline_left && self.flags.abandon_hung {
-                    self.expect_end_of_killed(now);
-                }
+        match child.status() {
+            Status::Starting | Status::Running | Status::Stopping => {
+                self.begin_stop(key, restart_after, now);
                 Stopping::Waits
             }
             Status::Ended => {
@@ -92,14 +61,6 @@ impl<H, R: Reason> Machine<H, R> {
         }
     }
 
-    /// Records that the incarnation after `generation` continues the child's stop. The status and the
-    /// deadline of that stop do not change.
-    pub(crate) fn pass_stop_to_successor(&mut self, key: ChildKey, generation: u64) {
-        if let Some(child) = self.visit(key) {
-            child.generation = generation + 1;
-        }
-    }
-
     /// Returns whether the child has failed, and the supervisor has not handled that yet.
     pub(super) fn has_unhandled_failure(&self, key: ChildKey) -> bool {
         self.children.get(key).is_some_and(|child| {
@@ -110,42 +71,6 @@ impl<H, R: Reason> Machine<H, R> {
                 _ => false,
             }
         })
-    }
-
-    fn order_to_end(&mut self, key: ChildKey, restart_after: Restart) {
-        self.tell_own_restart(key, restart_after);
-        self.children.set_status(key, Status::Stopping);
-        self.command_end(key);
-    }
-
-    /// Commands a stop or a kill, as the child's specification demands.
-    pub(super) fn command_end(&mut self, key: ChildKey) {
-        let Some(child) = self.visit(key) else { return };
-        let generation = child.generation;
-        match child.spec.shutdown {
-            Shutdown::BrutalKill => self.kill(key),
-            Shutdown::Timeout(_) | Shutdown::Infinity => self.command(Command::Stop {
-                child: key,
-                generation,
-            }),
-        }
-    }
-
-    /// Commands a kill, which makes the child's own deadline pointless.
-    pub(super) fn kill(&mut self, key: ChildKey) {
-        let Some(child) = self.visit(key) else { return };
-        let generation = child.generation;
-        self.command(Command::Kill {
-            child: key,
-            generation,
-        });
-        self.forget_out_of_turn(key);
-    }
-
-    pub(super) fn expect_end_of_killed(&mut self, now: Duration) {
-        if let Some(after) = self.flags.hung_after {
-            self.set_deadline(DeadlinePurpose::Hung, after, now);
-        }
     }
 
     /// Reports the exit of a child that the supervisor stops: as `Stopped` if the reason is
@@ -196,21 +121,16 @@ impl<H, R: Reason> Machine<H, R> {
         self.proceed_after_stop(key, Some(class), now);
     }
 
-    /// A child that had been told to stop declined to start instead.
-    pub(super) fn handle_stopped_without_reason(&mut self, key: ChildKey, now: Duration) {
-        let Some(child) = self.visit(key) else { return };
-        let id = child.spec.id.clone();
-        let generation = child.generation;
-        self.report(key, Report::Stopped { id, generation });
-        self.proceed_after_stop(key, None, now);
-    }
-
     /// Marks a child as stopped after its exit, and resumes the activity that has waited for it.
-    fn proceed_after_stop(&mut self, key: ChildKey, exit: Option<ExitClass>, now: Duration) {
+    pub(super) fn proceed_after_stop(
+        &mut self,
+        key: ChildKey,
+        exit: Option<ExitClass>,
+        now: Duration,
+    ) {
         self.children.set_status(key, Status::Stopped);
         self.close_address_if_last(key);
 
-        // The deadline is shared with the other children, so it is not cleared here.
         if let Activity::StopTogether { left, .. } = &mut self.activity {
             *left = left.saturating_sub(1);
             return self.end_if_all_ended();
@@ -223,7 +143,6 @@ impl<H, R: Reason> Machine<H, R> {
                 then,
                 stopping,
             } if stopping == key => {
-                self.clear_deadline();
                 // This is read first, because `leave_in_group` removes a temporary child.
                 let next = self.children.earlier(key);
                 self.leave_in_group(key, exit, |spec| spec.queue_on_group_restart, now);
@@ -233,9 +152,15 @@ impl<H, R: Reason> Machine<H, R> {
                     self.stop_group_from(next, origin, then, now);
                 }
             }
-            Activity::TerminateForCall { call, child, .. } if child == key => {
-                self.clear_deadline();
+            Activity::TerminateForCall {
+                call,
+                child,
+                is_for_restart,
+            } if child == key => {
                 self.activity = Activity::Idle;
+                if is_for_restart {
+                    return self.complete_replacement(call, key, now);
+                }
                 self.settle(key, Settles::Otherwise, now);
                 self.reply(call, Ok(Answer::Done));
             }
@@ -244,13 +169,36 @@ impl<H, R: Reason> Machine<H, R> {
                 stopping,
                 next,
             } if stopping == key => {
-                self.clear_deadline();
                 self.stop_all_from(next, cause, now);
             }
-            // The drain stops the children that bring in new work without making that the
-            // supervisor's activity, so no activity waits for them; see `draining`.
+            // A shutdown has stopped the child ahead of its turn.
             _ => {}
         }
+    }
+
+    /// Stops a child that a call then starts again. Its mailbox stays open in between.
+    pub(super) fn replace_for_call(&mut self, call: CallId, key: ChildKey, now: Duration) {
+        self.command_drain(DrainCommand::StopConnections { child: key, call });
+        match self.stop(key, Restart::Permanent, now) {
+            Stopping::Done => self.complete_replacement(call, key, now),
+            Stopping::Waits => {
+                self.activity = Activity::TerminateForCall {
+                    call,
+                    child: key,
+                    is_for_restart: true,
+                };
+            }
+        }
+    }
+
+    fn complete_replacement(&mut self, call: CallId, key: ChildKey, now: Duration) {
+        // A shutdown has taken the stop of its intake over.
+        if self.is_finished_with(key) {
+            self.settle(key, Settles::Otherwise, now);
+            return self.reply(call, Err(AdminError::ShuttingDown));
+        }
+        self.await_restart(key, Status::Stopped);
+        self.start_for_call(call, key, now);
     }
 
     pub(super) fn terminate_for_call(&mut self, call: CallId, key: ChildKey, now: Duration) {

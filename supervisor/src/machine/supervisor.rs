@@ -8,12 +8,10 @@ use treewarden_base::random::Random;
 
 use super::children::Children;
 use super::command::TimerSubject;
-use super::draining::{Drain, DrainCommand};
+use super::draining::{Drain, DrainCommand, Intake};
 use super::holding::Holds;
 use super::intensity::RestartLog;
 use super::needs::Pause;
-use super::out_of_turn::StartsOutOfTurn;
-use super::renewal::Renewals;
 use super::together::Together;
 use super::{
     AdminError, Answer, CallId, Child, ChildCounts, ChildKey, ChildSpec, Command, Event, ExitCause,
@@ -34,14 +32,10 @@ pub struct Machine<H, R> {
     /// Whether this is the supervisor's first incarnation, and no retry follows if its start fails.
     pub(super) is_first_run: bool,
     pub(super) random: Random,
-    /// The deadline of the activity, if it has one.
-    pub(super) deadline: Option<Deadline>,
     /// Removed children whose `Remove` command has not been polled yet. They remain accessible
     /// until then. Commands are polled in order of removal, so a lookup finds its child at the
     /// front.
     removed: VecDeque<(ChildKey, Child<H, R>)>,
-    pub(super) renewals: Renewals,
-    pub(super) starts_out_of_turn: StartsOutOfTurn,
     pub(super) drain: Drain<R>,
     pub(super) together: Together,
     pub(super) holds: Holds,
@@ -61,16 +55,14 @@ pub struct Machine<H, R> {
     pub(super) winds_down: bool,
 }
 
-/// The supervisor's current activity. A variant that names a child waits for an event of that
-/// child.
+/// The supervisor's current activity. A variant that names a child takes its next step when the
+/// [operation](super::operation) of that child has ended.
 #[derive(Clone, Debug)]
 pub(super) enum Activity<R> {
     /// `Begin` has not arrived.
     NotBegun,
     /// The supervisor is ready to handle the next inbox message.
     Idle,
-    /// It is the turn of a change, which the driver applies.
-    Change,
     /// The initial start of all children.
     StartAll { starting: ChildKey },
     /// A child is starting because of a call. `before` is its previous status, or `None` if the
@@ -90,7 +82,7 @@ pub(super) enum Activity<R> {
     },
     /// A group is being restarted after a failure.
     StartGroup { starting: ChildKey },
-    /// A child is stopped because of a call. `is_for_restart` is whether the caller will start it
+    /// A child is stopped because of a call. `is_for_restart` is whether that call then starts it
     /// again.
     TerminateForCall {
         call: CallId,
@@ -125,26 +117,6 @@ pub(super) enum AfterGroupStop {
     Wait,
 }
 
-/// A timer for the activity.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Deadline {
-    pub(super) timer: Timer,
-    pub(super) purpose: DeadlinePurpose,
-    pub(super) waited: Duration,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DeadlinePurpose {
-    /// A start has taken too long.
-    Start,
-    /// A start without a timeout has continued for too long during a shutdown.
-    Interrupt,
-    /// An orderly stop has taken too long.
-    Stop,
-    /// A killed child has still not ended.
-    Hung,
-}
-
 /// A command of either type. They share one queue, because their order matters.
 #[derive(Debug)]
 pub(crate) enum Output<H, R> {
@@ -172,15 +144,6 @@ enum Message<H> {
         child: ChildKey,
         timer: Timer,
     },
-    LookAtAge {
-        child: ChildKey,
-        timer: Timer,
-    },
-    /// Starts the next child that a change has left without its group restart. `previous` is the
-    /// child that was started before it.
-    Regroup {
-        previous: Option<ChildKey>,
-    },
     Looked {
         child: ChildKey,
         generation: u64,
@@ -190,8 +153,6 @@ enum Message<H> {
         call: CallId,
         request: Request<H>,
     },
-    /// The place of a change, which the driver keeps.
-    Change,
 }
 
 /// The progress of a busy supervisor's search for the messages of dependencies. Without it, each
@@ -224,10 +185,7 @@ impl<H, R: Reason> Machine<H, R> {
             is_first_run: true,
             activity: Activity::NotBegun,
             random: Random::new(seed),
-            deadline: None,
             removed: VecDeque::new(),
-            renewals: Renewals::default(),
-            starts_out_of_turn: StartsOutOfTurn::new(),
             drain: Drain::new(),
             together: Together::default(),
             holds: Holds::default(),
@@ -294,6 +252,30 @@ impl<H, R: Reason> Machine<H, R> {
     #[must_use]
     pub fn flags(&self) -> &Flags {
         &self.flags
+    }
+
+    /// Replaces the limits. Earlier restarts count toward the new intensity.
+    pub(crate) fn set_limits(&mut self, flags: Flags) {
+        self.flags = Flags {
+            strategy: self.flags.strategy,
+            stop_together: self.flags.stop_together,
+            ..flags
+        };
+    }
+
+    /// Sets whether the supervisor's next incarnation starts this child.
+    pub(crate) fn set_specified(&mut self, key: ChildKey, is_specified: bool) {
+        self.children.set_specified(key, is_specified);
+    }
+
+    /// Puts the children in this start order. Unlisted children follow in their previous order.
+    pub(crate) fn reorder(&mut self, order: &[ChildKey]) {
+        self.children.reorder(order);
+    }
+
+    /// Returns the next number of the sequence that the seed determines.
+    pub(crate) fn next_random(&mut self) -> u64 {
+        self.random.next_u64()
     }
 
     /// Returns a child, or `None` once its [`Command::Remove`] has been polled.
@@ -378,7 +360,6 @@ impl<H, R: Reason> Machine<H, R> {
             | Activity::StopAll { stopping: key, .. } => Some(key),
             Activity::NotBegun
             | Activity::Idle
-            | Activity::Change
             | Activity::Drain { .. }
             | Activity::StopTogether { .. }
             | Activity::Ended => None,
@@ -452,6 +433,7 @@ impl<H, R: Reason> Machine<H, R> {
                 self.remove_child(key);
             } else if let Some(child) = self.children.get_mut(key) {
                 child.forget_failures();
+                child.intake = Intake::No;
                 self.children.set_status(key, Status::Stopped);
             }
         }
@@ -460,7 +442,6 @@ impl<H, R: Reason> Machine<H, R> {
         self.activity = Activity::NotBegun;
         self.is_first_run = false;
         self.drain = Drain::new();
-        self.starts_out_of_turn.clear();
         self.has_released_child = false;
     }
 
@@ -492,24 +473,12 @@ impl<H, R: Reason> Machine<H, R> {
             // The inbox is handled only while the supervisor is idle. A deadline must interrupt an
             // activity, so it bypasses the inbox.
             Event::TimerFired { timer } => match timer.subject {
-                TimerSubject::Activity => self.handle_deadline(timer, now),
-                TimerSubject::Intake(child) => self.handle_intake_deadline(child),
-                TimerSubject::Start(child) => self.handle_own_deadline(child, timer, now),
+                TimerSubject::Together => self.handle_shared_deadline(timer, now),
+                TimerSubject::Deadline(child) => self.handle_deadline(child, timer, now),
                 TimerSubject::Backoff(child) => {
                     self.inbox.push_back(Message::BackoffOver { child, timer })
                 }
-                TimerSubject::Renewal(child) => {
-                    self.inbox.push_back(Message::LookAtAge { child, timer })
-                }
             },
-            // A measurement only updates the child's record, so it need not wait in the inbox. The
-            // result of a probe can start a child, so it must.
-            Event::Measured {
-                child,
-                generation,
-                handled,
-                memory,
-            } => self.handle_measured(child, generation, handled, memory),
             Event::Looked {
                 child,
                 generation,
@@ -519,7 +488,7 @@ impl<H, R: Reason> Machine<H, R> {
                 generation,
                 missing,
             }),
-            Event::Call { call, request } => self.receive_call(call, request),
+            Event::Call { call, request } => self.receive_call(call, request, now),
             Event::WorkAwaited => self.handle_work_awaited(),
             Event::Shutdown => self.request_shutdown(now),
             Event::Kill => self.begin_kill(now),
@@ -537,9 +506,9 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     /// Queues a call, or rejects it if the supervisor is stopping its children.
-    fn receive_call(&mut self, call: CallId, request: Request<H>) {
+    fn receive_call(&mut self, call: CallId, request: Request<H>, now: Duration) {
         if let Request::TerminateChild(Target::Key(key)) = request {
-            self.stop_ahead_of_turn(key, call);
+            self.stop_ahead_of_turn(key, call, now);
         }
 
         // While a requested shutdown only drains, the activity is none of these. Calls are then
@@ -650,21 +619,12 @@ impl<H, R: Reason> Machine<H, R> {
                         self.end_pause(child, *pause, now);
                     }
                 }
-                Message::LookAtAge { child, timer } => self.look_at_age(child, timer, now),
-                Message::Regroup { previous } => {
-                    if let Some(child) = self.next_without_group(previous) {
-                        let previous = Some(child);
-                        self.inbox.push_front(Message::Regroup { previous });
-                        self.restart_alone(child, now);
-                    }
-                }
                 Message::Looked {
                     child,
                     generation,
                     missing,
                 } => self.handle_looked(child, generation, missing, now),
                 Message::Call { call, request } => self.handle_request(call, request, now),
-                Message::Change => self.activity = Activity::Change,
             }
         }
         self.join_start_in_progress(now);
@@ -679,91 +639,54 @@ impl<H, R: Reason> Machine<H, R> {
             return;
         };
         let status = child.status();
-        let is_stopped_intake = self.note_exit_in_drain(key);
-        self.forget_out_of_turn(key);
 
-        let is_renewed = self.is_renewed(key, generation, reason.class());
-        if is_renewed
-            && status == Status::Running
-            && !is_stopped_intake
-            && !self.may_stop_early(key)
-        {
+        // The exit of an incarnation is handled only once.
+        if !status.is_live() {
+            return;
+        }
+        self.end_operation(key);
+        if self.is_exit_awaited(key) {
+            return self.handle_stopped(key, reason, now);
+        }
+
+        self.note_group_origin(key);
+        if status == Status::Starting {
+            return self.handle_start_failed(key, reason, now);
+        }
+
+        // The exit may wait in the inbox, and that time is no part of the run. If the child has
+        // stopped ahead of its turn, that turn takes the exit as its stop.
+        if status == Status::Running {
             self.note_end_of_run(key, now);
-            return self.start_renewed(key, now);
         }
+        self.children.set_status(key, Status::Ended);
+        if let Some(child) = self.children.get_mut(key) {
+            child.forget_runs();
+            child.ended_with = Some(reason);
+        }
+        self.close_address_if_last(key);
+        self.join_stop_in_progress(key);
+        self.inbox.push_back(Message::Exit {
+            child: key,
+            generation,
+        });
+    }
 
-        // A plan is part of a shutdown, whose report names a child that has left its queue behind.
-        let is_stopped_by_shutdown = self.stop_cause().is_some() && self.is_finished_with(key);
-        if is_stopped_by_shutdown || self.is_held_by_plan(key) {
-            self.cancel_renewal(key);
-        }
+    /// Ends what has waited for the exit of a child, apart from the activity.
+    pub(super) fn end_operation(&mut self, key: ChildKey) {
+        self.clear_deadline(key);
+        self.note_exit_in_drain(key);
         self.answer_ahead_of_turn(key);
-        if matches!(status, Status::Starting | Status::Running) {
-            self.note_group_origin(key);
+    }
+
+    /// Returns whether the exit of a live child completes a stop, so that it needs no decision. No
+    /// retry follows a start that fails during a shutdown.
+    pub(super) fn is_exit_awaited(&self, key: ChildKey) -> bool {
+        match self.children.get(key).map(Child::status) {
+            Some(Status::Starting) => self.exit_cause().is_some(),
+            Some(Status::Stopping) => !self.is_out_of_turn(key) || self.is_finished_with(key),
+            _ => false,
         }
-
-        match status {
-            // No retry follows a start that fails out of turn during a shutdown.
-            Status::Starting if self.exit_cause().is_some() => {
-                self.handle_stopped(key, reason, now)
-            }
-            Status::Starting => self.handle_start_failed(key, reason, now),
-            Status::Running if is_stopped_intake => self.handle_stopped(key, reason, now),
-            Status::Running => {
-                // The exit may wait in the inbox, and that time is no part of the run.
-                self.note_end_of_run(key, now);
-                self.children.set_status(key, Status::Ended);
-                if let Some(child) = self.children.get_mut(key) {
-                    // This also holds for a failure that a group restart takes as its stop.
-                    if !is_renewed {
-                        child.forget_runs();
-                    }
-                    child.ended_with = Some(reason);
-                }
-                self.close_address_if_last(key);
-                self.join_stop_in_progress(key);
-                self.inbox.push_back(Message::Exit {
-                    child: key,
-                    generation,
-                });
-            }
-            Status::Stopping => self.handle_stopped(key, reason, now),
-            // The exit of an incarnation is handled only once.
-            Status::Stopped | Status::AwaitingGroup | Status::Ended | Status::Restarting => {}
-        }
-    }
-
-    /// Returns whether a hold or a group restart may have asked the child to stop before its turn.
-    fn may_stop_early(&self, key: ChildKey) -> bool {
-        self.is_held(key) || self.is_intake_of_group(key)
-    }
-
-    /// Reserves a turn for a change, after the messages that have arrived before it.
-    pub(crate) fn queue_change(&mut self, now: Duration) {
-        self.inbox.push_back(Message::Change);
-        self.handle_inbox(now);
-    }
-
-    /// Returns whether it is the turn of a change. It lasts until `end_change`.
-    pub(crate) fn awaits_change(&self) -> bool {
-        matches!(self.activity, Activity::Change)
-    }
-
-    /// Acts on a [change](Self::change) and its new order, during its turn.
-    pub(crate) fn apply_change(&mut self, now: Duration) {
-        let mut next = self.children.first();
-        while let Some(key) = next {
-            next = self.children.later(key);
-            self.review_intake(key, now);
-            self.review_renewal(key, now);
-        }
-        self.inbox.push_front(Message::Regroup { previous: None });
-    }
-
-    /// Ends the turn of a change, whether or not it was applied. Poll the commands afterwards.
-    pub(crate) fn end_change(&mut self, now: Duration) {
-        self.activity = Activity::Idle;
-        self.handle_inbox(now);
     }
 
     pub(super) fn try_again_later(&mut self, child: ChildKey, generation: u64) {
@@ -846,31 +769,9 @@ impl<H, R: Reason> Machine<H, R> {
         timer
     }
 
-    pub(super) fn set_deadline(
-        &mut self,
-        purpose: DeadlinePurpose,
-        after: Duration,
-        now: Duration,
-    ) {
-        self.clear_deadline();
-        let timer = self.set_timer(TimerSubject::Activity, now.saturating_add(after));
-        self.deadline = Some(Deadline {
-            timer,
-            purpose,
-            waited: after,
-        });
-    }
-
-    pub(super) fn clear_deadline(&mut self) {
-        if let Some(Deadline { timer, .. }) = self.deadline.take() {
-            self.command(Command::CancelTimer { timer });
-        }
-    }
-
     /// Drops a child and its spec.
     pub(super) fn remove_child(&mut self, key: ChildKey) {
         self.cancel_backoff(key);
-        self.forget_renewal(key);
         if let Some(child) = self.children.remove(key) {
             // The supervisor's next incarnation restores a specified child, with its hold.
             if !child.is_specified {

@@ -4,17 +4,22 @@
 //! Each of these is a *sweep* over the children, of which there may be a million. A sweep therefore
 //! advances only as its commands are polled, so that a driver can pause between any two. Any other
 //! input completes the sweep first, so the commands are the same as if it had run at once.
+//!
+//! The children share one timer, except those whose start or stop has a deadline already.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use super::supervisor::{Activity, Deadline, DeadlinePurpose};
-use super::{ChildKey, ExitCause, Machine, Reason, Shutdown, Status};
+use super::command::TimerSubject;
+use super::operation::{Deadline, Kill, Purpose};
+use super::supervisor::Activity;
+use super::{ChildKey, Command, ExitCause, Machine, Reason, Restart, Status, Timer};
 
 /// The state of a concurrent stop.
 #[derive(Debug, Default)]
 pub(super) struct Together {
     sweep: Option<Sweep>,
+    deadline: Option<Deadline>,
     /// The time from which a deadline counts if the sweep sets one.
     now: Duration,
     /// The children that will be killed, by their timeout and then in start order. Children that
@@ -29,8 +34,8 @@ enum Sweep {
     Kill(Option<ChildKey>),
     /// Kills the children whose timeout has expired with this deadline.
     KillOverdue(Deadline),
-    /// Reports the killed children that have not exited by this deadline.
-    ReportHung(Option<ChildKey>, Deadline),
+    /// Reports the killed children that have not exited.
+    ReportHung(Option<ChildKey>),
 }
 
 impl<H, R: Reason> Machine<H, R> {
@@ -44,7 +49,7 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     fn begin_together(&mut self, sweep: Sweep, cause: ExitCause<R>, now: Duration) {
-        self.clear_deadline();
+        self.clear_shared_deadline();
         self.activity = Activity::StopTogether { cause, left: 0 };
         self.together = Together {
             sweep: Some(sweep),
@@ -53,11 +58,31 @@ impl<H, R: Reason> Machine<H, R> {
         };
     }
 
-    /// Handles the expired deadline of children that were stopped together.
-    pub(super) fn overdue_together(&mut self, deadline: Deadline, now: Duration) {
+    fn set_shared_deadline(&mut self, purpose: Purpose, after: Option<Duration>, from: Duration) {
+        self.together.deadline = after.map(|waited| Deadline {
+            timer: self.set_timer(TimerSubject::Together, from.saturating_add(waited)),
+            purpose,
+            waited,
+        });
+    }
+
+    fn clear_shared_deadline(&mut self) {
+        if let Some(Deadline { timer, .. }) = self.together.deadline.take() {
+            self.command(Command::CancelTimer { timer });
+        }
+    }
+
+    fn expect_end_of_killed(&mut self, now: Duration) {
+        self.set_shared_deadline(Purpose::Hung, self.flags.hung_after, now);
+    }
+
+    pub(super) fn handle_shared_deadline(&mut self, timer: Timer, now: Duration) {
+        let Some(deadline) = self.together.deadline.take_if(|set| set.timer == timer) else {
+            return;
+        };
         self.together.now = now;
         self.together.sweep = Some(match deadline.purpose {
-            DeadlinePurpose::Hung => Sweep::ReportHung(self.children.first(), deadline),
+            Purpose::Hung => Sweep::ReportHung(self.children.first()),
             _ => Sweep::KillOverdue(deadline),
         });
     }
@@ -101,11 +126,11 @@ impl<H, R: Reason> Machine<H, R> {
                 None
             }
             Some(Sweep::KillOverdue(deadline)) => self.kill_next_overdue(deadline, now),
-            Some(Sweep::ReportHung(Some(key), deadline)) => {
-                self.report_if_hung(key, deadline);
-                Some(Sweep::ReportHung(self.children.later(key), deadline))
+            Some(Sweep::ReportHung(Some(key))) => {
+                self.report_if_hung(key, now);
+                Some(Sweep::ReportHung(self.children.later(key)))
             }
-            Some(Sweep::ReportHung(None, _)) | None => None,
+            Some(Sweep::ReportHung(None)) | None => None,
         };
 
         if !self.is_sweeping() {
@@ -116,35 +141,35 @@ impl<H, R: Reason> Machine<H, R> {
     }
 
     fn stop_with_others(&mut self, key: ChildKey, now: Duration) {
-        let Some(status) = self.await_if_live(key, now) else {
+        let Some(restart_after) = self.await_if_live(key, now) else {
             return;
         };
-        let Some(child) = self.children.get(key) else {
-            return;
-        };
+        let has_own_terms = self.children.get(key).is_some_and(|child| {
+            child.status() == Status::Stopping || child.deadline.is_some() || child.kill != Kill::No
+        });
+        if has_own_terms {
+            return self.begin_stop(key, restart_after, now);
+        }
 
-        if let Shutdown::Timeout(timeout) = child.spec.shutdown {
+        if let Some(timeout) = self.stop_time(key) {
             let with_same_timeout = self.together.by_timeout.entry(timeout).or_default();
             with_same_timeout.push_back(key);
         }
-
-        // A child that is stopping already gets no second command.
-        if status != Status::Stopping {
-            self.children.set_status(key, Status::Stopping);
-            self.command_end(key);
-        }
+        self.command_end(key, now);
     }
 
     /// Even a killed child is awaited, so that it cannot overlap with its next incarnation.
     fn kill_with_others(&mut self, key: ChildKey, now: Duration) {
         if self.await_if_live(key, now).is_some() {
             self.children.set_status(key, Status::Stopping);
-            self.kill(key);
+            self.clear_deadline(key);
+            self.command_kill(key);
         }
     }
 
-    /// Counts a live child as awaited, and returns its status. Any other child is left stopped.
-    fn await_if_live(&mut self, key: ChildKey, now: Duration) -> Option<Status> {
+    /// Counts a live child as awaited, and returns the restart type for its exit. Any other child is
+    /// left stopped.
+    fn await_if_live(&mut self, key: ChildKey, now: Duration) -> Option<Restart> {
         let status = self.visit(key)?.status();
         let restart_after = self.restart_after_end(key, self.exit_cause()?);
         if !status.is_live() {
@@ -158,7 +183,7 @@ impl<H, R: Reason> Machine<H, R> {
             *left += 1;
         }
         self.tell_own_restart(key, restart_after);
-        Some(status)
+        Some(restart_after)
     }
 
     /// Sets the one timer for the earliest deadline. `kill_next_overdue` sets the later ones.
@@ -170,7 +195,7 @@ impl<H, R: Reason> Machine<H, R> {
             // No child has a timeout, so each one was either killed or is awaited without a limit.
             return self.expect_end_of_killed(now);
         };
-        self.set_deadline(DeadlinePurpose::Stop, shortest, now);
+        self.set_shared_deadline(Purpose::Stop, Some(shortest), now);
     }
 
     /// Kills the next child if it is overdue, or else sets its deadline. Returns the rest of the
@@ -191,41 +216,32 @@ impl<H, R: Reason> Machine<H, R> {
         // The next timeout also counts from the moment of the stop.
         if is_live && timeout > deadline.waited {
             let stopped_at = deadline.timer.at.saturating_sub(deadline.waited);
-            self.set_deadline(DeadlinePurpose::Stop, timeout, stopped_at);
+            self.set_shared_deadline(Purpose::Stop, Some(timeout), stopped_at);
             return None;
         }
 
         earliest.get_mut().pop_front();
         if is_live {
-            self.kill_overdue(key, deadline, false);
+            self.kill_overdue(key, &deadline);
         }
         Some(Sweep::KillOverdue(deadline))
     }
 
-    fn report_if_hung(&mut self, key: ChildKey, deadline: Deadline) {
-        // A child without a timeout has not been killed, unless the supervisor itself was, or the
-        // child has exceeded its start timeout.
-        let are_all_killed = matches!(self.exit_cause(), Some(ExitCause::Killed));
+    fn report_if_hung(&mut self, key: ChildKey, now: Duration) {
         let is_hung = self.visit(key).is_some_and(|child| {
-            let is_killed = are_all_killed
-                || child.is_start_overdue
-                || child.spec.shutdown != Shutdown::Infinity;
-            is_killed && child.status().is_live()
+            child.status().is_live() && child.kill == Kill::Ordered && child.deadline.is_none()
         });
-        if !is_hung {
-            return;
-        }
-
-        let abandon = self.flags.abandon_hung;
-        self.kill_overdue(key, deadline, abandon);
-        if abandon && let Activity::StopTogether { left, .. } = &mut self.activity {
-            *left -= 1;
+        if is_hung {
+            self.report_hung(key, now);
         }
     }
 
     pub(super) fn end_if_all_ended(&mut self) {
-        if let Activity::StopTogether { left: 0, cause } = &self.activity {
+        if let Activity::StopTogether { left: 0, cause } = &self.activity
+            && !self.is_sweeping()
+        {
             let cause = cause.clone();
+            self.clear_shared_deadline();
             self.together = Together::default();
             self.end(cause);
         }

@@ -13,7 +13,7 @@ use super::{ChildKey, ChildSpec, Command, Machine, Reason, Status};
 
 /// Returns the IDs with which a path may begin, shortest first. There are several, because an ID may
 /// contain a slash.
-pub(crate) fn ids_in(path: &str) -> impl Iterator<Item = &str> {
+fn ids_in(path: &str) -> impl Iterator<Item = &str> {
     let slashes = path.match_indices('/');
     slashes.map(|(at, _)| &path[..at]).chain([path])
 }

@@ -1,9 +1,8 @@
 //! The settings of a child that contain the user's code: its dependencies, and when it is recycled.
-//! The [machine](crate::machine) applies them.
 
 mod need;
 mod recycle;
 
 pub use self::need::Need;
 pub(crate) use self::recycle::Memory;
-pub use self::recycle::Recycle;
+pub use self::recycle::{Due, Recycle};

@@ -1,4 +1,4 @@
-//! Periodic restarts of healthy children: [`Recycle`]. The rules are in `machine/renewal.rs`.
+//! Periodic restarts of healthy children: [`Recycle`]. The rules are in `driver/core/recycling.rs`.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,7 +7,7 @@ use std::time::Duration;
 use treewarden_base::duration::capped;
 use treewarden_runtime::plumbing::Contained;
 
-/// The minimum age, because each renewal costs a start.
+/// The minimum age, because each recycling costs a start.
 const AGE_MIN: Duration = Duration::from_secs(1);
 
 type Measure = dyn Fn() -> u64 + Send + Sync;
@@ -29,6 +29,29 @@ pub struct Recycle {
     pub(crate) age: Option<Duration>,
     pub(crate) messages: Option<u64>,
     pub(crate) memory: Option<(u64, Memory)>,
+}
+
+/// Why a child is recycled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Due {
+    /// It has run for long enough.
+    Age,
+    /// It has handled enough messages.
+    Messages,
+    /// It holds too much memory.
+    Memory,
+}
+
+impl fmt::Display for Due {
+    /// Describes the threshold that was reached.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Due::Age => "it has run for long enough",
+            Due::Messages => "it has handled enough messages",
+            Due::Memory => "it holds too much memory",
+        })
+    }
 }
 
 /// The source of the memory measurement.

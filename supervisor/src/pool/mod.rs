@@ -174,7 +174,7 @@ impl Pool {
                 router.add(worker.clone());
             }
             Inner {
-                resizer: Resizer::new(tree.clone(), self.plan.clone()),
+                resizer: Resizer::new(tree.clone()),
                 drain_max: self.drain_max,
                 router,
                 workers: Mutex::new(workers),

@@ -108,11 +108,10 @@ impl PartitionSupervisor {
         &self.supervisor.id
     }
 
-    pub(super) fn factory(&self) -> Equal {
+    fn factory(&self) -> Equal {
         let plan = Contained::new(self.clone(), self.supervisor.id.clone());
         Equal {
             make: Arc::new(move |number| plan.partition(number)),
-            size_in_code: self.partitions,
         }
     }
 
@@ -138,7 +137,7 @@ impl PartitionSupervisor {
         tree: Tree,
     ) -> Result<Partitions<M>, LookupError> {
         let inner = resize::new_handle(&tree, |partitions| Inner {
-            resizer: Resizer::new(tree.clone(), self.clone()),
+            resizer: Resizer::new(tree.clone()),
             partitions: RwLock::new(partitions),
         })?;
         Ok(Partitions { inner })

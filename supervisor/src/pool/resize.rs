@@ -1,10 +1,8 @@
 //! Changes the number of identical children, for both pools and partitions.
 //!
 //! The supervisor can restart between any two steps, and then runs the children of its
-//! specification. Each change of that specification is therefore one call, and the members of the
-//! handle follow it: after any error, they are again the children of the specification. Each step is
-//! applied to all handles of the supervisor. Handles differ only after `Tree::change` has set a new
-//! size, and the next resize aligns them.
+//! specification. A new member therefore enters the specification and all handles once it has
+//! started, and a surplus member leaves the specification before it drains.
 
 use std::any::Any;
 use std::sync::{Arc, Weak};
@@ -13,11 +11,10 @@ use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
 use treewarden_runtime::{ActorRef, ExitReason, LookupError, Panic};
 
-use super::partition::{PartitionSupervisor, actors_by_number};
+use super::partition::actors_by_number;
 use crate::driver::PoolHandle;
-use crate::driver::core::ChangedBy;
 use crate::error::SupervisorError;
-use crate::machine::{AdminError, Restart};
+use crate::machine::{AdminError, Answer, Request};
 use crate::tree::Tree;
 
 /// The children to which a handle sends messages, by number.
@@ -52,7 +49,6 @@ impl<T: Members> PoolHandle for T {
 
 pub(super) struct Resizer {
     pub(super) tree: Tree,
-    plan: PartitionSupervisor,
 }
 
 /// Returns the numbers of the members that are gone.
@@ -103,8 +99,8 @@ pub(super) async fn resize(
 }
 
 impl Resizer {
-    pub(super) fn new(tree: Tree, plan: PartitionSupervisor) -> Self {
-        Resizer { tree, plan }
+    pub(super) fn new(tree: Tree) -> Self {
+        Resizer { tree }
     }
 
     fn handles<T: Members>(&self) -> Vec<Arc<T>> {
@@ -114,113 +110,61 @@ impl Resizer {
         live.filter_map(|handle| handle.downcast().ok()).collect()
     }
 
-    /// Returns the number of members that all handles have.
-    fn common_count<T: Members>(&self) -> usize {
-        let counts = self.handles::<T>().into_iter().map(|handle| handle.count());
-        counts.min().unwrap_or_default()
-    }
-
-    /// Makes a child a member of all handles.
-    fn admit<T: Members>(&self, number: usize) -> Result<(), SupervisorError> {
-        let member = self.actor(number)?;
-        for handle in self.handles::<T>() {
-            handle.set(number, member.clone());
-        }
-        Ok(())
-    }
-
-    /// Starts the members among the first `size` that have no incarnation to come.
-    async fn start_missing<T: Members>(
-        &self,
-        members: &T,
-        size: usize,
-    ) -> Result<(), SupervisorError> {
-        // These were temporary and have exited. The resize has added them again.
-        for number in members.gone().into_iter().filter(|number| *number < size) {
-            self.start(number).await?;
-            self.admit::<T>(number)?;
-        }
-
-        // `Tree::change` has added these, and a handle that was created afterwards has them.
-        let known = size.min(self.common_count::<T>());
-        let unstarted = self.tree.cell.core.locked().unstarted_members();
-        for number in unstarted.into_iter().filter(|number| *number < known) {
-            self.start(number).await?;
-        }
-        Ok(())
-    }
-
     async fn resize<T: Members>(&self, members: &T, size: usize) -> Result<(), SupervisorError> {
-        // A dynamic supervisor would restart the drained workers, and cannot start a child by ID.
+        // A dynamic supervisor would restart the drained workers, and cannot find a child by ID.
         if self.tree.cell.is_dynamic() {
             return Err(AdminError::Dynamic);
         }
+        let before = members.count();
+        self.tree.cell.core.locked().unlist_members(size)?;
 
-        let specified = self.tree.cell.core.locked().member_count();
-        let counts = self.handles::<T>().into_iter().map(|handle| handle.count());
-        let before = counts.fold(specified, usize::max);
+        // The members that are gone were temporary, and are replaced.
+        let gone = members.gone().into_iter().filter(|number| *number < size);
+        let added = self.add_all::<T>(gone.chain(before..size)).await;
+        self.tree.cell.core.locked().restore_order();
+
+        // After an error, the supervisor's exit removes the surplus children.
         if size < before {
-            self.shrink(members, size, before).await?;
-            if self.common_count::<T>() >= size {
-                return Ok(());
-            }
+            T::truncate(&self.handles(), size).await;
         }
-        self.grow(members, size).await
+        for number in (size..before).rev() {
+            self.tree.remove_child(&number.to_string()).await?;
+        }
+        added
     }
 
-    async fn shrink<T: Members>(
+    async fn add_all<T: Members>(
         &self,
-        members: &T,
-        size: usize,
-        before: usize,
+        numbers: impl Iterator<Item = usize>,
     ) -> Result<(), SupervisorError> {
-        self.specify(size, before).await?;
-        let replaced = self.start_missing(members, size).await;
-        T::truncate(&self.handles(), size).await;
-        self.remove(size, before).await.and(replaced)
-    }
-
-    async fn grow<T: Members>(&self, members: &T, size: usize) -> Result<(), SupervisorError> {
-        // This adds the new children without starting them.
-        self.specify(size, size).await?;
-        let replaced = self.start_missing(members, size).await;
-
-        for number in self.common_count::<T>()..size {
-            let started = self.start(number).await;
-            if let Err(error) = started.and_then(|()| self.admit::<T>(number)) {
-                self.roll_back::<T>(size).await;
+        for number in numbers {
+            if let Err(error) = self.add::<T>(number).await {
+                // The child may have started, or have declined to, without becoming a member.
+                let _ = self.tree.remove_child(&number.to_string()).await;
                 return Err(error);
             }
         }
-        replaced
+        Ok(())
     }
 
-    async fn start(&self, number: usize) -> Result<(), SupervisorError> {
-        match self.tree.restart_child(&*number.to_string()).await {
-            // A restart of the supervisor or of the group may have started it already.
-            Ok(_) | Err(AdminError::Running | AdminError::Restarting) => Ok(()),
-            Err(error) => Err(error),
-        }
-    }
+    /// Starts a new child, and makes it a member of all handles.
+    async fn add<T: Members>(&self, number: usize) -> Result<(), SupervisorError> {
+        // The factory is the program's code, so it runs without the core's lock.
+        let cell = &self.tree.cell;
+        let factory = cell.core.locked().factory();
+        let mut child = (factory.ok_or(AdminError::ShuttingDown)?.make)(number);
+        let handle = cell.build_added(&mut child)?;
 
-    /// Removes the children that have not become members. The caller returns its own error.
-    async fn roll_back<T: Members>(&self, size: usize) {
-        let started = self.common_count::<T>();
-        if self.specify(started, size).await.is_ok() {
-            let _ = self.remove(started, size).await;
-            // A handle that was created during the resize has all the children.
-            T::truncate(&self.handles(), started).await;
-            return;
-        }
+        let spec = Box::new(child.spec.clone());
+        let Answer::Started(key) = cell.call(Request::StartChild { spec, handle }).await? else {
+            return Err(AdminError::Declined);
+        };
+        let member: ActorRef<T::Msg> = self.actor(number)?;
 
-        // The supervisor is exiting, and its next incarnation starts all of them.
-        let _ = (started..size).try_for_each(|number| self.admit::<T>(number));
-    }
-
-    /// Stops and deletes the surplus children. After an error, the supervisor's exit does that.
-    async fn remove(&self, size: usize, before: usize) -> Result<(), SupervisorError> {
-        for number in (size..before).rev() {
-            self.tree.remove_child(&number.to_string()).await?;
+        // The specification comes first, because a handle that is created in between reads it.
+        cell.core.locked().list_member(child, key)?;
+        for handle in self.handles::<T>() {
+            handle.set(number, member.clone());
         }
         Ok(())
     }
@@ -229,31 +173,5 @@ impl Resizer {
         self.tree
             .actor(&number.to_string())
             .map_err(|_| AdminError::NotFound)
-    }
-
-    /// Changes the specification to `size` children, followed by the surplus ones up to `before`.
-    /// Those are restarted only after a crash, and do not return with the supervisor. All other
-    /// settings stay as they are.
-    async fn specify(&self, size: usize, before: usize) -> Result<(), SupervisorError> {
-        let cell = &self.tree.cell;
-        let resized = || {
-            let mut supervisor = cell.core.locked().pool_specification(cell);
-            supervisor.equal.get_or_insert_with(|| self.plan.factory());
-            supervisor.set_size(before);
-
-            let children = supervisor.children.iter_mut();
-            for child in children.filter(|child| child.number() >= Some(size)) {
-                child.spec.extras_mut().leaves = true;
-                child.spec.significant = false;
-                if child.spec.restart == Restart::Permanent {
-                    child.spec.restart = Restart::Transient;
-                }
-            }
-            supervisor
-        };
-        self.tree
-            .change_to(ChangedBy::Resize, resized)
-            .await
-            .map(drop)
     }
 }

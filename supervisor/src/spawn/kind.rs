@@ -7,15 +7,16 @@ use std::sync::{Arc, Mutex, Weak};
 
 use futures_util::FutureExt;
 use tokio::sync::oneshot;
+use tokio::time::timeout_at;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::RestartGroup;
 use treewarden_runtime::plumbing::{Owner, contain, when_unlocked};
 use treewarden_runtime::{AddressState, ExitReason, Failure};
 
-use super::{Serving, grace};
+use super::Serving;
 use crate::child::{TaskContext, TaskFactory, TaskFuture, TaskKind};
-use crate::driver::ChildSite;
-use crate::driver::control::{Control, Wait};
+use crate::driver::control::{Control, GRACE, Wait};
+use crate::driver::{ChildSite, SupervisorCell};
 use crate::events::tree_log::{Blame, TreeLog};
 use crate::machine::{Restart, Shutdown};
 use crate::spec::{ChildContext, ChildKind};
@@ -135,6 +136,83 @@ async fn outlast_connections(cx: TaskContext, server: &Serving, ending: &Weak<Mu
     }
 }
 
+/// Runs `future` until the child is stopped, and then for as long as `control` allows. Returns
+/// `None` if the future has not completed.
+async fn run_without_token(
+    cx: TaskContext,
+    mut future: TaskFuture,
+    control: Arc<Control>,
+    supervisor: Weak<SupervisorCell>,
+) -> Option<Result<(), Failure>> {
+    tokio::select! {
+        biased;
+        () = cx.cancelled() => {}
+        result = &mut future => {
+            // A stop that has arrived during the last poll must not make a group restart or
+            // recycling repeat the job.
+            cx.note_finished();
+            return Some(result);
+        }
+    }
+
+    let supervisor = supervisor.upgrade()?;
+    let result = tokio::select! {
+        biased;
+        // A supervisor that waits for this future handles no abort in the meantime.
+        () = control.aborted.notified() => return None,
+        result = run_after_stop(&cx, &mut future, &control, &supervisor) => result?,
+    };
+
+    // During a shutdown of the program, even a group restart waits for the job.
+    if control.has_handle && supervisor.core.locked().machine.is_stopping_group() {
+        cx.note_finished();
+    }
+    Some(result)
+}
+
+/// Runs a stopped future for as long as `control` allows. Returns `None` if it has not completed.
+async fn run_after_stop(
+    cx: &TaskContext,
+    future: &mut TaskFuture,
+    control: &Control,
+    supervisor: &SupervisorCell,
+) -> Option<Result<(), Failure>> {
+    // The supervisor has set this value just before it sent the stop.
+    match control.wait() {
+        Wait::No => return None,
+        Wait::Interrupted { had_time } => {
+            // A failure has denied the future the time that a shutdown would have given it, which
+            // makes the shutdown report unclean.
+            if had_time {
+                supervisor.log.note_unfinished(cx.path());
+            }
+            return None;
+        }
+        Wait::UntilKilled => return Some(future.await),
+        Wait::ForGracePeriod => {}
+    }
+
+    // There is no grace period if, for example, only this child is stopped. The future is then
+    // dropped without a warning.
+    let period = supervisor.grace_period()?;
+    let deadline = period.deadline();
+    if let Ok(result) = timeout_at(deadline, future).await {
+        return Some(result);
+    }
+
+    // The future's handle may have set a time since the stop, or may still do so.
+    if control.has_handle {
+        control.note_early_drop(&supervisor.log, cx.path().clone());
+    }
+    if supervisor.log.repeats().admit(cx.path(), "was dropped") {
+        tracing::warn!(
+            path = %cx.path(),
+            "dropped a spawned future that has no shutdown setting after the shared {GRACE:?}; set `shutdown` to wait for it or to drop it at once"
+        );
+    }
+    None
+}
+
 pub(super) struct SpawnedKind {
     /// `None` once the child is retired.
     task: Option<TaskKind>,
@@ -200,10 +278,9 @@ impl SpawnedKind {
             // The guard reports the future as dropped, unless the future completes.
             let unfinished = Unfinished(Some((log.clone(), cx.path().clone())));
 
-            // A future with a token learns of the stop, and runs until it returns or is killed. For
-            // any other future, `grace::run` decides when to drop it.
+            // A future with a token learns of the stop, and runs until it returns or is killed.
             let run = if recipe.stops == Stops::Unaware {
-                grace::run(cx, future, shared.clone(), supervisor.clone()).left_future()
+                run_without_token(cx, future, shared.clone(), supervisor.clone()).left_future()
             } else {
                 future.map(Some).right_future()
             };

@@ -4,7 +4,6 @@
 //! |---|---|
 //! | `mod` | the public methods, and the [`Spawned`] handle |
 //! | `outcome` | the permitted output types |
-//! | `grace` | how long a future runs after a stop command |
 //! | `kind` | the child kind, which reports its exit to the handle |
 //! | `once` | the task of a one-shot future |
 //! | `server` | the accept loop of a server |
@@ -14,7 +13,6 @@
 //! would not. It is restarted alone, without a limit and with growing delays. When it completes, it
 //! is removed from the tree.
 
-mod grace;
 mod kind;
 mod once;
 mod outcome;
@@ -39,7 +37,6 @@ use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ExitReason, Failure};
 
-pub(crate) use self::grace::GracePeriod;
 use self::kind::{Ending, Recipe, SpawnedKind, Stops};
 pub(crate) use self::once::{OneShot, as_source};
 pub use self::outcome::Outcome;
@@ -47,7 +44,7 @@ pub use self::outcome::Outcome;
 pub use self::server::Listener;
 pub(crate) use self::serving::{Connections, Serving};
 use crate::child::{TaskContext, TaskFuture};
-use crate::driver::control::{Control, Requests};
+use crate::driver::control::{Control, GRACE, Requests};
 use crate::driver::core::Message;
 use crate::machine::{Backoff, Restart, Shutdown};
 use crate::spec::Child;
@@ -57,8 +54,7 @@ use crate::tree::Tree;
 const FIRST_DELAY: Duration = Duration::from_millis(100);
 const LONGEST_DELAY: Duration = Duration::from_secs(30);
 /// It outlasts the grace period, so that dropping an endless loop counts as a clean stop.
-const AFTER_GRACE: Shutdown =
-    Shutdown::Timeout(grace::GRACE.saturating_add(Duration::from_secs(1)));
+const AFTER_GRACE: Shutdown = Shutdown::Timeout(GRACE.saturating_add(Duration::from_secs(1)));
 
 impl Recipe {
     #[track_caller]

@@ -99,6 +99,15 @@ impl Child {
         self.spec.id.parse().ok()
     }
 
+    /// Returns whether both are clones of one child, and differ at most in their policies.
+    pub(crate) fn runs_the_same_as(&self, other: &Child) -> bool {
+        let (one, another) = (&self.options, &other.options);
+        Arc::ptr_eq(&self.blueprint, &other.blueprint)
+            && one.mailbox == another.mailbox
+            && one.dispatcher == another.dispatcher
+            && (one.drain, one.budget) == (another.drain, another.budget)
+    }
+
     /// Like `custom`, but the blueprint also receives the child's position among its siblings.
     #[track_caller]
     pub(crate) fn placed<F>(id: impl Into<Arc<str>>, blueprint: F) -> Self
@@ -193,14 +202,14 @@ impl Child {
     /// Restarts a healthy child periodically: at a given age, after a number of messages, or when
     /// it uses too much memory. By default, a child is never recycled.
     ///
-    /// - **No message is lost.** An actor finishes its current message, waits for its
-    ///   [tasks](treewarden_runtime::Context::pipe), and exits. Queued and stashed messages are
-    ///   kept for the next incarnation. A ractor actor refuses new messages and handles its queue.
+    /// - **No message is lost.** An actor finishes its current message, and waits for its
+    ///   [tasks](treewarden_runtime::Context::pipe). A new instance then takes over the queued and
+    ///   stashed messages. A ractor actor refuses new messages and handles its queue.
     /// - **Timers and [streams](treewarden_runtime::Context::attach) end with the incarnation.**
     ///   The queued messages of timers become dead letters. The actor stops reading its streams,
-    ///   and exits when it has handled their queued items and the messages ahead of those.
+    ///   and is replaced when it has handled their queued items and the messages ahead of those.
     /// - **A slow task defers the recycling of its actor.** After three seconds, the actor logs a
-    ///   warning and handles messages again. It exits as soon as none of its tasks runs.
+    ///   warning and handles messages again. It is replaced as soon as none of its tasks runs.
     /// - **A future starts again from its beginning.** A task is
     ///   [notified](crate::TaskContext::cancelled) and has no deadline. A plain or spawned future
     ///   is dropped, so a job that takes longer than its age restarts forever and never finishes.
@@ -209,13 +218,11 @@ impl Child {
     ///   and those added at run time are removed. Its spawned futures without a token are dropped.
     ///   To lose no message, recycle its actors instead.
     /// - **A supervisor recycles one child at a time**, apart from deferred ones, and the ages vary
-    ///   by up to 10%. If a pool has no other available worker, messages wait for the recycled one.
-    ///   A pool recycles no further worker while one fails to start again.
-    /// - **The next incarnation starts at once**, even while the supervisor starts or stops another
-    ///   child. During a shutdown, it then stops in its usual turn.
-    /// - An actor's `stop` or `drain` takes precedence, and its restart type then applies.
-    /// - Recycling does not count as a restart, or toward any limit. If the next start fails, a
-    ///   temporary child is removed, and any other child is restarted.
+    ///   by up to 10%. A pool recycles no further worker while one fails to start again.
+    /// - **The child counts as running throughout.** Routers treat a recycled actor like one in a long
+    ///   handler, and a stop or a drain takes precedence.
+    /// - Recycling does not count as a restart, or toward any limit. If the next start fails, the child
+    ///   has failed like a running one.
     pub fn recycle(mut self, recycle: Recycle) -> Self {
         self.spec.extras_mut().recycle = Some(recycle);
         self

@@ -14,10 +14,7 @@ use super::{Child, Supervisor};
 /// The factory of several identical children.
 #[derive(Clone)]
 pub(crate) struct Equal {
-    /// Builds a child from its number.
     pub(crate) make: Arc<dyn Fn(usize) -> Child + Send + Sync>,
-    /// The number of children in the code. The configuration and resizes override it.
-    pub(crate) size_in_code: usize,
 }
 
 impl fmt::Debug for Equal {

@@ -13,7 +13,7 @@ use super::Tree;
 use crate::driver::SupervisorCell;
 use crate::driver::core::ChildEntry;
 use crate::error::SupervisorError;
-use crate::machine::{ChildKey, ChildRole, Request, Restart, Status};
+use crate::machine::{Answer, ChildKey, ChildRole, Request, Restart, Status};
 
 /// The refusal of an action that would cancel a restart, although its offer did not mention that.
 const IS_RESTARTING: &str =
@@ -80,10 +80,14 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
         ),
     };
 
+    let removed = match facts.role {
+        ChildRole::Supervisor => " Descendants that were added at run time are removed.",
+        ChildRole::Worker => "",
+    };
     let losses = match facts.role {
-        ChildRole::Supervisor => format!(
-            " Descendants that were added at run time are removed, and the queued messages of the others may be lost.{queue}"
-        ),
+        ChildRole::Supervisor => {
+            format!("{removed} The queued messages of the others may be lost.{queue}")
+        }
         ChildRole::Worker => queue,
     };
 
@@ -116,7 +120,7 @@ fn offers(facts: Facts) -> Vec<(Verb, String)> {
             "Starts {with_whom} ahead of its group. It still restarts with the group, even if this start fails."
         ),
         _ => format!(
-            "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted. If the start fails, it stays stopped.{losses}"
+            "Stops {with_whom}, in order, and starts it again. Its siblings keep running, and no failure is counted. Queued messages wait for the start. If the start fails, it stays stopped, and they may be lost.{removed}"
         ),
     };
 
@@ -195,9 +199,9 @@ impl Tree {
         let acting = task::spawn_on(&self.cell.runtime, async move {
             match verb {
                 Verb::Start => drop(tree.restart_child(key).await?),
-                Verb::Stop => tree.terminate_alone(Request::TerminateAlone(key)).await?,
+                Verb::Stop => tree.call_alone(Request::TerminateAlone(key)).await?,
                 Verb::StopWithGroup => tree.terminate_child(key).await?,
-                Verb::Restart => tree.restart_alone(key).await?,
+                Verb::Restart => tree.call_alone(Request::ReplaceChild(key)).await?,
             }
             Ok::<(), Failure>(())
         });
@@ -210,21 +214,11 @@ impl Tree {
         })
     }
 
-    /// Starts a child, and stops it before that if necessary.
-    async fn restart_alone(&self, key: ChildKey) -> Result<(), Failure> {
-        self.terminate_alone(Request::TerminateForRestart(key))
-            .await?;
-        match self.restart_child(key).await {
-            // A sibling may have failed during the stop, and restarted the group.
-            Ok(_) | Err(SupervisorError::Running) => Ok(()),
-            Err(error) => Err(error.into()),
-        }
-    }
-
-    /// Stops a child for an action that has promised to leave its siblings alone. The child may have
+    /// Makes the call of an action that has promised to leave its siblings alone. The child may have
     /// failed since the offer.
-    async fn terminate_alone(&self, request: Request<ChildEntry>) -> Result<(), Failure> {
+    async fn call_alone(&self, request: Request<ChildEntry>) -> Result<(), Failure> {
         match self.cell.call(request).await {
+            Ok(Answer::Ignored) => Err(SupervisorError::Declined.into()),
             Ok(_) => Ok(()),
             Err(SupervisorError::Restarting) => Err(Failure::msg(IS_RESTARTING)),
             Err(error) => Err(error.into()),
@@ -281,8 +275,9 @@ mod tests {
             role: ChildRole::Supervisor,
             ..WORKER
         };
-        for (_, effect) in offers(busy) {
-            assert!(effect.contains("its descendants") && effect.contains("7 messages wait"));
+        for (verb, effect) in offers(busy) {
+            assert!(effect.contains("its descendants"));
+            assert_eq!(effect.contains("7 messages wait"), verb == Verb::Stop);
         }
     }
 }

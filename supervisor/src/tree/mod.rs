@@ -18,12 +18,10 @@ pub use self::plan::{PhaseReport, PlanReport, ShutdownPlan};
 #[cfg(feature = "config")]
 pub(crate) use self::start::build;
 use crate::driver::SupervisorCell;
-use crate::driver::core::{ChangedBy, ChildAddress, Message, PendingChange};
+use crate::driver::core::ChildAddress;
 use crate::error::{SupervisorError, TreeFailed};
 use crate::events::report::{ShutdownReport, TreeEvent};
-use crate::machine::{
-    AdminError, Answer, Changed, ChildCounts, ChildInfo, ChildKey, Request, Target,
-};
+use crate::machine::{AdminError, Answer, ChildCounts, ChildInfo, ChildKey, Request, Target};
 use crate::spec::Child;
 use crate::spec::Supervisor;
 
@@ -230,79 +228,45 @@ impl Tree {
         }
     }
 
-    /// Replaces the settings of this supervisor, and the specifications of its children by ID,
-    /// without disturbing running children (OTP: a code change). A new specification applies from
-    /// the child's next exit.
+    /// Replaces the limits of this supervisor, such as its [intensity](Supervisor::intensity), without
+    /// disturbing its children. A limit that `supervisor` does not set returns to its default. The ID
+    /// of `supervisor` is ignored.
     ///
-    /// - **Changed**: how a child is supervised. This covers its restart type, shutdown, backoff,
-    ///   significance, deadlines, queue policies, and position in the start order. A new
-    ///   [recycling](Child::recycle) policy applies at once. A child that waits for its turn to
-    ///   be recycled stays due only if the limit that it has reached is unchanged.
-    /// - **Not changed**: its factory, mailbox, dispatcher, `drain` and handler budget, because it
-    ///   keeps its address. (OTP also replaces the start function.) To change them, delete the
-    ///   child and add it again. The settings and children of a subtree are not changed either: call
-    ///   `change` on [that supervisor](Self::supervisor).
-    /// - New children are added without being started, and refuse messages. Start them with
-    ///   [`restart_child`](Self::restart_child).
-    /// - Children that `supervisor` does not list are unchanged, and are ordered last. After a
-    ///   restart of the supervisor itself, only the children of `supervisor` exist.
-    /// - A [pool](crate::Pool) and [partitions](crate::PartitionSupervisor) keep their configured
-    ///   or resized size, and later resizes keep the new settings and use the new factory.
-    /// - If `supervisor` has another size than the code specified before, that size applies like
-    ///   any list of children. Existing handles follow it only at the next resize, so prefer
-    ///   [`Workers::resize`](crate::Workers::resize).
+    /// To change how a child is supervised, list a clone of the [`Child`] that this supervisor was
+    /// specified with. Its restart type, shutdown, backoff, significance, start timeout, dependencies
+    /// and queue policies apply from its next start, stop or exit. Its [recycling](Child::recycle)
+    /// applies at once. Children that are not listed stay as they are.
     ///
-    /// The ID of `supervisor` is ignored. For a dynamic supervisor, the list of children applies
-    /// from its own next restart. Siblings that wait for the backoff of a group start at once if the
-    /// new strategy or order no longer ties them to it. Like any call, it waits for the starts and
-    /// stops that were requested before it.
+    /// ```
+    /// # use std::time::Duration;
+    /// # use treewarden_runtime::{Failure, System};
+    /// # use treewarden_supervisor::{Child, Supervisor};
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// let app = Supervisor::one_for_one("app").child(Child::future("poller", std::future::pending));
+    /// let tree = app.clone().start(&System::new("demo")).await?;
+    /// tree.change(app.intensity(10, Duration::from_secs(5))).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
     ///
     /// # Errors
     ///
-    /// [`Invalid`](AdminError::Invalid), or [`StartFailed`](AdminError::StartFailed) if a new child
-    /// cannot be built, if a child would start before a sibling that it [uses](Child::using), or if
-    /// a worker and a supervisor have the same ID. [`AlreadyStarted`](AdminError::AlreadyStarted) if
-    /// a [spawned](Self::spawn) future has a listed ID. [`ShuttingDown`](AdminError::ShuttingDown)
-    /// once the supervisor has begun to stop, even while it only drains. Nothing is changed in any
-    /// of these cases.
-    pub async fn change(&self, supervisor: Supervisor) -> Result<Changed, SupervisorError> {
-        // A new size must not bring back the workers that a resize is draining.
-        let keeps_size = self.cell.core.locked().size_to_keep(&supervisor).is_some();
-        let _turn = if supervisor.equal.is_some() && !keeps_size {
-            Some(self.cell.resize_turn.lock().await)
-        } else {
-            None
-        };
-
-        self.change_to(ChangedBy::Program, || {
-            let mut supervisor = supervisor;
-            let size = self.cell.core.locked().size_to_keep(&supervisor);
-            if let Some(size) = size {
-                supervisor.set_size(size);
-            }
-            supervisor
-        })
-        .await
-    }
-
-    /// Applies the specification that `build` returns. No other change comes between the two.
-    /// `build` runs without the core's lock, so it may call the program's factories.
-    pub(crate) async fn change_to(
-        &self,
-        by: ChangedBy,
-        build: impl FnOnce() -> Supervisor,
-    ) -> Result<Changed, SupervisorError> {
-        let turn = self.cell.change_turn.clone().lock_owned().await;
-        let supervisor = build();
-        let change = |reply| PendingChange {
-            supervisor,
-            by,
-            reply,
-            _turn: turn,
-        };
-        self.cell
-            .ask_for(|reply| Message::Change(Box::new(change(reply))))
-            .await
+    /// [`Invalid`](AdminError::Invalid) if `supervisor` has anything that cannot be applied: another
+    /// strategy or order, a new child, or a child with another factory, mailbox, dispatcher, `drain`
+    /// or handler budget. A child that the program has built again counts as having another factory.
+    /// To replace a child, terminate and delete it, and call [`start_child`](Self::start_child).
+    ///
+    /// [`ShuttingDown`](AdminError::ShuttingDown) once the supervisor has begun to stop. Nothing is
+    /// changed after an error.
+    pub async fn change(&self, mut supervisor: Supervisor) -> Result<(), SupervisorError> {
+        // The external configuration overrides the new values too.
+        let cell = &*self.cell;
+        if let Some(tune) = cell.log.tune() {
+            let is_new = false;
+            tune.supervisor(&cell.path, &mut supervisor, is_new);
+        }
+        cell.core.locked().change(cell, &supervisor)
     }
 
     /// Returns the children in start order. (OTP lists the latest first.)

@@ -41,8 +41,6 @@ pub(super) struct Facts {
     rounds: BTreeMap<String, Round>,
     /// The children that a call may have deleted, so that their references may be dead.
     pub(super) replaceable: BTreeSet<String>,
-    /// The supervisors that a change may have given a group strategy.
-    grouped: BTreeSet<String>,
     /// The children that were running when the tree was last quiet, with their references.
     running: BTreeMap<String, Option<ActorRef<Job>>>,
     /// The supervisors in which a restart waited for a stopped sibling at that time.
@@ -76,12 +74,6 @@ fn plan_of<'n>(nodes: &'n BTreeMap<String, Node>, path: &str) -> Option<&'n Plan
 impl Facts {
     pub(super) fn of(&mut self, path: &str) -> &mut Round {
         self.rounds.entry(path.into()).or_default()
-    }
-
-    pub(super) fn note_change(&mut self, path: &str, plan: &Plan) {
-        if plan.strategy.restarts_siblings() {
-            self.grouped.insert(path.into());
-        }
     }
 
     pub(super) fn note_event(
@@ -269,8 +261,7 @@ fn judge_child(
 
     let is_listed = plan.is_none_or(|plan| plan.children.iter().any(|child| child.path == *path));
     let is_dynamic = plan.is_some_and(|plan| plan.strategy == Strategy::Dynamic);
-    let is_group = plan.is_some_and(|plan| plan.strategy.restarts_siblings())
-        || facts.grouped.contains(parent);
+    let is_group = plan.is_some_and(|plan| plan.strategy.restarts_siblings());
     let parent_restarted = facts
         .rounds
         .get(parent)
@@ -324,7 +315,6 @@ fn judge_child(
     let found = world.tree.actor::<Job>(path);
     let has_path = is_listed || !is_dynamic;
     let is_replaceable = node.restart == Restart::Temporary || facts.replaceable.contains(path);
-    // A child that a change has added takes messages before its first start.
     if let Some(found) = found
         .as_ref()
         .ok()

@@ -3,13 +3,15 @@
 //! A life has several rounds. In each, a few operations race on one supervisor, so that they arrive
 //! during starts, backoffs and stops, and some of their futures are dropped. The tree then becomes
 //! quiet, and `judge` checks it. The last round races with the end of the tree. `stop_order` checks
-//! the timing of that end, and `inputs` checks that no public function is missing here.
+//! the timing of that end, and `inputs` checks that no public function is missing here. As many
+//! lives again have no setting at all; see `plain`.
 
 mod children;
 mod inputs;
 mod judge;
 mod operations;
 mod pipeline;
+mod plain;
 mod plan;
 mod world;
 

@@ -9,10 +9,12 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::random::Random;
 use treewarden_runtime::Failure;
 use treewarden_supervisor::machine::Strategy;
-use treewarden_supervisor::{AdminError, Child, Restart, Shutdown, SupervisorError, Target, Tree};
+use treewarden_supervisor::{
+    AdminError, Child, Restart, Shutdown, Supervisor, SupervisorError, Target, Tree,
+};
 
 use super::children::{BadStart, Exit, Job, Recipe};
-use super::plan::{Kind, Node, ORDERED, Plan, id_of, parent_of};
+use super::plan::{Kind, Node, Plan, id_of, parent_of};
 use super::world::{PARTITIONS, POOL, ROOT, World};
 use super::{Fault, SECOND, pick};
 
@@ -34,15 +36,14 @@ pub(super) enum Operation {
         path: String,
         is_aborted: bool,
     },
-    /// Gives a subtree a specification that differs at most in its settings, its order and one
-    /// further child.
+    /// Gives a subtree other limits, and its children other policies.
     Change(String, Plan),
     /// Changes a subtree while calls keep it busy.
     ChangeWhileBusy(String, Plan),
     /// Shuts a subtree or a pool down, and runs another operation while its work drains.
     InDrain(String, Box<Operation>),
     ChangeRoot,
-    /// Gives a pool its original specification, whose size may be outdated.
+    /// Gives a pool other limits.
     ChangePool(&'static str),
     Resize(&'static str, usize),
     Load,
@@ -116,23 +117,8 @@ impl Operation {
             20 => Self::ChangeWhileBusy(focus.into(), plan),
             21 => Self::InDrain(focus.into(), Self::Change(focus.into(), plan).into()),
             _ => {
-                let mut changed = Plan {
-                    seed: random.next_u64(),
-                    ..plan
-                };
-                if changed.strategy != Strategy::Dynamic {
-                    changed.strategy = pick(random, &ORDERED);
-                }
-                // The others may wait for the first child, so it keeps its place.
-                random.shuffle(&mut changed.children[1..]);
-                if random.one_in(3) {
-                    changed.children.push(know(Node::random(
-                        random,
-                        format!("{focus}/extra"),
-                        false,
-                    )));
-                }
-                Self::Change(focus.into(), changed)
+                let seed = random.next_u64();
+                Self::Change(focus.into(), Plan { seed, ..plan })
             }
         }
     }
@@ -180,11 +166,8 @@ impl Operation {
             }
             Self::Spawn { path, is_aborted } => spawn(&world, &path, is_aborted).await,
             Self::Change(path, plan) => {
-                world.note(|facts| facts.note_change(&path, &plan));
                 if let Ok(supervisor) = tree.supervisor(&path) {
-                    let changed = supervisor
-                        .change(plan.supervisor(&path, &world.probes))
-                        .await;
+                    let changed = supervisor.change(plan.changed(&path, &world.probes)).await;
                     return accepts_change(changed.err());
                 }
             }
@@ -212,7 +195,8 @@ impl Operation {
             }
             Self::ChangePool(pool) => {
                 if let Ok(supervisor) = tree.supervisor(pool) {
-                    let changed = supervisor.change(world.pools[pool].clone()).await;
+                    let limits = Supervisor::one_for_one(id_of(pool)).intensity(100, SECOND);
+                    let changed = supervisor.change(limits).await;
                     return accepts_change(changed.err());
                 }
             }

@@ -1,6 +1,6 @@
 //! The description of a random tree, and the specifications that it stands for.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use treewarden_base::random::Random;
@@ -37,6 +37,8 @@ pub(super) struct Node {
     pub(super) needs: Option<String>,
     /// Selects the settings that do not affect whether it should run.
     pub(super) seed: u64,
+    /// The child as its supervisor's specification has it. A change accepts only its clones.
+    pub(super) specified: Arc<OnceLock<Child>>,
 }
 
 #[derive(Clone, Debug)]
@@ -48,7 +50,7 @@ pub(super) struct Plan {
     pub(super) seed: u64,
 }
 
-pub(super) const ORDERED: [Strategy; 3] = [
+const ORDERED: [Strategy; 3] = [
     Strategy::OneForOne,
     Strategy::OneForAll,
     Strategy::RestForOne,
@@ -72,6 +74,7 @@ impl Node {
             is_significant: false,
             needs: None,
             seed,
+            specified: Arc::default(),
         }
     }
 
@@ -170,6 +173,25 @@ impl Plan {
     }
 
     pub(super) fn supervisor(&self, path: &str, probes: &Arc<Probes>) -> Supervisor {
+        let specified = |node: &Node| node.specified.get_or_init(|| node.child(probes)).clone();
+        self.limits(path)
+            .children(self.children.iter().map(specified))
+    }
+
+    /// Returns a change with the limits of this plan. It gives some children another backoff.
+    pub(super) fn changed(&self, path: &str, probes: &Arc<Probes>) -> Supervisor {
+        let random = &mut Random::new(self.seed);
+        let mut supervisor = self.limits(path);
+        for node in &self.children {
+            let child = node.specified.get_or_init(|| node.child(probes)).clone();
+            if random.one_in(2) {
+                supervisor = supervisor.child(child.backoff(Backoff::constant(SECOND)));
+            }
+        }
+        supervisor
+    }
+
+    fn limits(&self, path: &str) -> Supervisor {
         let random = &mut Random::new(self.seed);
         let id = id_of(path);
         let mut supervisor = match self.strategy {
@@ -189,7 +211,6 @@ impl Plan {
             .escalation(pick(random, &[Escalation::Escalated, Escalation::Shutdown]))
             .auto_shutdown(self.auto_shutdown)
             .children_max(pick(random, &[5, 100]))
-            .children(self.children.iter().map(|node| node.child(probes)))
     }
 }
 

@@ -69,8 +69,6 @@ pub(super) struct World {
     pub(super) root: Supervisor,
     pub(super) probes: Arc<Probes>,
     pub(super) pool: Pool,
-    /// The original specifications of the pool and the partitions, by path.
-    pub(super) pools: BTreeMap<&'static str, Supervisor>,
     pub(super) workers: Workers<Job>,
     pub(super) partitions: Partitions<Job>,
     pub(super) requests: Arc<Requests>,
@@ -169,7 +167,6 @@ impl World {
         Arc::new(World {
             workers: pool.find(&tree).unwrap().register(),
             partitions: partitions.find(&tree).unwrap(),
-            pools: [(POOL, pool.child()), (PARTITIONS, partitions.child())].into(),
             tree,
             root,
             probes,

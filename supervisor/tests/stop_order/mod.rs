@@ -15,7 +15,7 @@ use treewarden_supervisor::{Child, Restart, Shutdown, ShutdownReport, Supervisor
 use treewarden_test_support::seeds::for_seeds;
 
 use self::build::{ACCEPT_INTERVAL, Life, Lives, START_TIMEOUT, build, endless_backoff};
-use self::plan::{DeclaredIntake, Kind, Node, Plan, Restarting, Way, Worker};
+use self::plan::{Kind, Node, Plan, Restarting, Way, Worker};
 use crate::common::jobs::Jobs;
 use crate::common::{Log, Order, actor, puppet, system};
 
@@ -164,15 +164,10 @@ impl Judge {
             drained = drained.max(self.connections(intake, began));
         }
 
-        // A start may continue while the work drains, but not until any other child stops.
-        let work_drained = drained;
         for worker in plan.workers() {
-            let asked = match worker.declared_intake {
-                Some(DeclaredIntake::Runs) => began,
-                Some(DeclaredIntake::IsRecycled) => work_drained,
-                None => continue,
-            };
-            drained = drained.max(self.worker(plan, worker, asked));
+            if worker.declared_intake.is_some() {
+                drained = drained.max(self.worker(plan, worker, began));
+            }
         }
 
         let mut ended = drained;

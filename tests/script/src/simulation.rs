@@ -370,17 +370,6 @@ impl Simulation {
             }
             Command::SetOwnRestart { child, restart } => self
                 .note(format!("  tell {} that it is {restart:?}", self.id(child)).to_lowercase()),
-            Command::Renew { child, generation } => happenings.push_back(Event::Exited {
-                child,
-                generation,
-                reason: Outcome::Shutdown,
-            }),
-            Command::Measure { child, generation } => happenings.push_back(Event::Measured {
-                child,
-                generation,
-                handled: 0,
-                memory: None,
-            }),
             Command::Look { child, generation } => happenings.push_back(Event::Looked {
                 child,
                 generation,

@@ -21,14 +21,14 @@ use treewarden_cluster::{
 };
 use treewarden_runtime::{
     Actor, ActorRef, AddressState, ExitReason, Failure, Init, Monitor, MonitorEvent, WeakActorRef,
-    host::HostHandle,
+    host::TaskWait,
 };
 use treewarden_supervisor::{
     AutoShutdown, Backoff, Child, Restart, Shutdown, Supervisor, TaskContext,
 };
 
 use super::{Deposed, Owner, presence::Presence, tree_child};
-use crate::tasks::{TaskWait, has_tasks};
+use crate::HANDOVER_TASK_TIME;
 
 /// How long a busy actor keeps its name at the start of a handover.
 const IDLE_WAIT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -36,8 +36,10 @@ const IDLE_WAIT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a handover waits for the accepted calls after it has withdrawn the name.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How often a handover checks whether the mailbox is empty.
+/// How often a handover checks whether it should still wait for the actor.
 const DRAIN_CHECK_INTERVAL: Duration = Duration::from_millis(10);
+
+const WITHOUT_TASKS: TaskWait = TaskWait::For(Duration::ZERO);
 
 /// An actor that runs on one node of the cluster at a time, and that every node can call. It
 /// corresponds to Pekko's cluster singleton with its proxy.
@@ -341,9 +343,16 @@ impl NameHolder {
         // An overloaded actor would accept more than it can handle in the rest of the handover.
         let depth_max = 2 * (actor.queue_depth() + 1);
         let keeps_up = || actor.queue_depth() <= depth_max;
-        let idle = async {
-            while has_work(actor) && keeps_up() && self.can_finish(actor) {
+        let is_futile = async {
+            while keeps_up() && self.can_finish(actor) {
                 sleep(DRAIN_CHECK_INTERVAL).await;
+            }
+        };
+        let idle = async {
+            tokio::select! {
+                biased;
+                () = is_futile => {}
+                _ = actor.finished(WITHOUT_TASKS) => {}
             }
         };
 
@@ -354,33 +363,27 @@ impl NameHolder {
     /// Returns whether a handover should wait for the actor. Nothing empties the mailbox of an actor
     /// that has exited, and a deposed holder that worked off its mailbox would overlap with its successor.
     fn can_finish<M>(&self, actor: &ActorRef<M>) -> bool {
-        is_running_or_recycled(actor) && !self.deposed.is_set()
+        actor.state() == AddressState::Running && !self.deposed.is_set()
     }
 
     /// Waits until the actor has handled its accepted calls, for at most [`DRAIN_TIMEOUT`].
     async fn hand_over<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
         let groups = self.node.groups();
-        let host = host_of(actor);
-        let has_work = || has_work(actor);
-        let mut task_wait = TaskWait::default();
-        let has_tasks = || host.as_ref().is_some_and(has_tasks);
-        let mut awaits_buffers = false;
+        let mut awaits_calls = true;
         let finished = async {
             groups.finish_calls(actor).await;
-            while !task_wait.is_over(has_work, has_tasks) {
-                sleep(DRAIN_CHECK_INTERVAL).await;
-            }
+            actor.finished(WITHOUT_TASKS).await;
+
+            awaits_calls = false;
+            let tasks_began_at = Instant::now();
+            actor.finished(TaskWait::For(HANDOVER_TASK_TIME)).await;
+            let task_time_left = HANDOVER_TASK_TIME.saturating_sub(tasks_began_at.elapsed());
 
             // If the singleton has no successor, its callers send their buffered tells here.
-            let flush_began_at = Instant::now();
-            awaits_buffers = true;
+            awaits_calls = true;
             groups.flush_buffered_tells(actor).await;
-            awaits_buffers = false;
-
-            task_wait.extend(flush_began_at.elapsed());
-            while !task_wait.is_over(has_work, has_tasks) {
-                sleep(DRAIN_CHECK_INTERVAL).await;
-            }
+            awaits_calls = false;
+            actor.finished(TaskWait::For(task_time_left)).await;
         };
 
         let interrupted = async {
@@ -405,7 +408,7 @@ impl NameHolder {
                 "the singleton stops at once, because this node has lost its majority or its lease, \
                  or was not confirmed after a pause; queued asks go to the next holder, and tells become dead letters"
             );
-        } else if has_timed_out && (!task_wait.has_begun() || awaits_buffers || has_work()) {
+        } else if has_timed_out && (awaits_calls || actor.is_handling() || actor.has_stashed()) {
             tracing::warn!(
                 singleton = &*self.name,
                 queued = actor.queue_depth(),
@@ -415,22 +418,6 @@ impl NameHolder {
             );
         }
     }
-}
-
-/// Returns the handle that shows the actor's tasks, unless its path leads to another root.
-fn host_of<M: RemoteMessage>(actor: &ActorRef<M>) -> Option<HostHandle> {
-    let host = actor.system().host_at(&actor.path())?;
-    (host.reference().downcast_ref() == Some(actor)).then_some(host)
-}
-
-fn has_work<M: RemoteMessage>(actor: &ActorRef<M>) -> bool {
-    actor.queue_depth() > 0 || actor.is_handling() || actor.has_stashed()
-}
-
-fn is_running_or_recycled<M>(actor: &ActorRef<M>) -> bool {
-    // The state is read again, because the next incarnation can start between the first two reads.
-    let is_running = || actor.state() == AddressState::Running;
-    is_running() || actor.is_recycled() || is_running()
 }
 
 /// Resolves when a permanent failure has left the actor stopped. It does not resolve for an actor

@@ -5,7 +5,10 @@ use std::{fmt, sync::Arc};
 use crate::{
     actor::{
         Actor,
-        cell::{Cell, Resource, command},
+        cell::{
+            Cell, Resource,
+            lifecycle::{Input, Want},
+        },
         monitor::{MonitorEvent, MonitorHandle, MonitorRequest, MonitorReservation, Monitorable},
         reference::ActorRef,
     },
@@ -123,7 +126,7 @@ impl<A: Actor> Context<A> {
         if scope::is_given_up() {
             return;
         }
-        self.cell.core.send_command(command::STOP);
+        self.cell.core.apply(Input::Ask(Want::Stop));
     }
 
     /// Refuses new messages, handles those in the mailbox, then stops with [`ExitReason::Normal`].
@@ -133,7 +136,7 @@ impl<A: Actor> Context<A> {
         if scope::is_given_up() {
             return;
         }
-        self.cell.drain(0);
+        self.cell.drain(Input::Ask(Want::Drain));
     }
 
     /// Monitors `subject`. Each time it ends, this actor receives the message that `message`

@@ -19,11 +19,20 @@
 
 use std::{any::Any, fmt, panic::Location, sync::Arc, time::Duration};
 
-pub use crate::actor::{cell::thread::thread_of, deadlock::RestartGroup};
+pub use crate::actor::{
+    cell::{
+        finish::{Finishing, TaskWait},
+        thread::thread_of,
+    },
+    deadlock::RestartGroup,
+};
 
 use crate::{
     actor::{
-        cell::{Cell, command},
+        cell::{
+            Cell, Core, command,
+            lifecycle::{Input, Want},
+        },
         reference::{ActorRef, AddressState},
         watchdog::{HandlerBudget, Overrun},
     },
@@ -117,6 +126,16 @@ pub enum Life {
     },
 }
 
+/// The progress of [`HostHandle::recycle`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RecyclingStep {
+    /// The actor handles messages again, because its tasks are slow.
+    Deferred,
+    /// The old instance has been dropped, and the next incarnation starts as after
+    /// [`HostHandle::start`].
+    Replaced,
+}
+
 /// Receives the lifecycle events of a hosted address.
 pub trait Observer: Send + Sync + 'static {
     /// Receives an event on the task of the address, or on the watchdog's thread. It must not
@@ -133,6 +152,11 @@ pub trait Observer: Send + Sync + 'static {
     /// Is called when an incarnation has handled its last message, before it waits for its tasks
     /// and runs [`Actor::stopped`](crate::Actor::stopped). It must not block.
     fn on_stopping(&self) {}
+
+    /// Is called by a run loop that is outside user code. It must not block.
+    fn on_recycling(&self, step: RecyclingStep) {
+        let _ = step;
+    }
 
     /// Returns how long an incarnation that the program has stopped waits for its tasks before it
     /// cancels them. The default is `None`, which means no limit.
@@ -161,54 +185,66 @@ impl HostHandle {
     /// Starts the next incarnation, in the same task and with the same mailbox. The mailbox accepts
     /// messages again, unless an [`ActorRef::drain`] is unfinished.
     pub fn start(&self) {
-        self.target.start();
+        self.core().request_start();
+        // The drain has outlasted a crash, whose restart has opened the mailbox.
+        if self.core().is_draining() && !self.core().is_drain_held() {
+            self.target.close();
+        }
+        self.have_commands_read();
     }
 
     /// Requests an orderly stop with [`ExitReason::Shutdown`] after the current message. With
-    /// `drain`, new messages are refused from now on, and queued messages are handled first.
-    pub fn stop(&self, drain: bool) {
-        self.target.stop(drain);
+    /// `drains`, new messages are refused from now on, and queued messages are handled first.
+    pub fn stop(&self, drains: bool) {
+        let input = Input::ShutDown { drains };
+        if drains {
+            self.target.drain(input);
+        } else {
+            self.core().apply(input);
+        }
+        self.have_commands_read();
     }
 
-    /// Requests an orderly stop before a planned restart. The next incarnation receives all
-    /// unhandled messages, starting with the task results and then the stashed messages.
+    /// Replaces the instance without an exit. The next incarnation receives all unhandled messages,
+    /// starting with the task results and then the stashed messages.
     ///
-    /// The actor exits when none of its tasks runs, and it has handled the items that it has read
-    /// from its streams. Any other stop or drain takes precedence.
-    pub fn renew(&self) {
-        self.target.renew();
-    }
-
-    /// Returns whether the actor handles messages again after [`renew`](Self::renew), because its
-    /// tasks are slow.
-    pub fn is_renewal_deferred(&self) -> bool {
-        self.target.is_renewal_deferred()
-    }
-
-    /// Starts the next incarnation only to drain, if [`stop`](Self::stop) has asked for a drain after
-    /// the last one had ended for a renewal. Call it after [`Life::Exited`].
-    ///
-    /// Returns `false`, and starts nothing, in any other case or if no message is left.
-    pub fn start_missed_drain(&self) -> bool {
-        self.target.start_missed_drain()
+    /// The instance ends when none of its tasks runs, and it has handled the items that it has read
+    /// from its streams. Any stop or drain takes precedence.
+    pub fn recycle(&self) {
+        self.core().apply(Input::Ask(Want::Recycle));
+        self.have_commands_read();
     }
 
     /// Makes the address a member of `group` until its next start. A member does not wait for
     /// another member that has exited.
     pub fn join_restart_group(&self, group: RestartGroup) {
-        self.target.join_restart_group(group);
+        let core = self.core();
+        if !core.join_restart_group(group) {
+            return;
+        }
+
+        // The pending waits of this actor, and those for it, must be checked again.
+        self.have_commands_read();
+        if let Some(tasks) = core.running_tasks() {
+            tasks.probe();
+        }
+        core.wake_restart_group();
     }
 
     /// Kills the incarnation at its next await point, even during its start or cleanup.
     pub fn kill(&self) {
-        self.target.kill();
+        self.command(command::KILL);
     }
 
     /// Sets whether the system's [injector](crate::actor::injection::Injector) is consulted about each
     /// message.
     #[doc(hidden)]
     pub fn inject(&self, is_on: bool) {
-        self.target.inject(is_on);
+        if is_on {
+            self.command(command::INJECT);
+        } else {
+            self.core().take_commands(command::INJECT);
+        }
     }
 
     /// Sets the state after an exit: [`AddressState::Restarting`] (messages wait) or
@@ -218,7 +254,39 @@ impl HostHandle {
     /// If `Restarting` follows `Stopped`, the mailbox refuses messages until that task has discarded
     /// the earlier ones. [`AddressState::Running`] and [`AddressState::Gone`] are ignored.
     pub fn mark(&self, state: AddressState) {
-        self.target.mark(state);
+        let core = self.core();
+        if core.state() == AddressState::Gone {
+            return;
+        }
+        let commands = match state {
+            // A drain may have closed the mailbox.
+            AddressState::Restarting => {
+                core.apply(Input::Reopen);
+                if core.is_discarding_closed() {
+                    command::TELL_RESTARTING | command::REOPEN
+                } else {
+                    self.target.reopen();
+                    command::TELL_RESTARTING
+                }
+            }
+            AddressState::Stopped => {
+                core.apply(Input::Fulfill);
+                core.take_commands(command::REOPEN);
+                self.target.close();
+                command::TELL_STOPPED | command::DISCARD_CLOSED
+            }
+            AddressState::Running | AddressState::Gone => return,
+        };
+        if !core.mark(state) {
+            return self.target.close();
+        }
+
+        // The state can change without an exit or a start, for example during a backoff.
+        core.notify_intakes();
+
+        // The task of the address notifies the watchers, because they run user code and this caller
+        // may hold locks.
+        self.command(commands);
     }
 
     /// Refuses new messages until the next start, or until the address is marked as restarting.
@@ -229,30 +297,33 @@ impl HostHandle {
     /// Returns whether messages are queued or stashed, or wait in a work queue of this actor that
     /// has no worker left.
     pub fn has_messages(&self) -> bool {
-        self.target.has_messages()
+        self.queue_depth() > 0 || self.target.has_stashed() || self.core().has_unattended_work()
     }
 
     /// Turns the queued messages into dead letters before the next start. Any `reason` other than
     /// [`DeadLetterReason::GroupRestart`] is recorded as [`DeadLetterReason::Stopped`].
     pub fn discard_queue(&self, reason: DeadLetterReason) {
-        self.target.discard_queue(reason);
+        self.command(match reason {
+            DeadLetterReason::GroupRestart => command::DISCARD_GROUP,
+            _ => command::DISCARD_STOPPED,
+        });
     }
 
     /// Drops the factory between incarnations, and keeps the address. A pending start takes effect
     /// first, and any start after the drop fails.
     pub fn release(&self) {
-        self.target.release();
+        self.command(command::RELEASE);
     }
 
     /// Ends the address between incarnations. Queued messages become dead letters, monitors are
     /// notified that the address is gone, and its task exits. A start that is still pending fails.
     pub fn retire(&self) {
-        self.target.retire();
+        self.command(command::RETIRE);
     }
 
     /// Returns the state of the address, as senders see it.
     pub fn state(&self) -> AddressState {
-        self.target.state()
+        self.core().state()
     }
 
     /// How many messages are queued.
@@ -267,7 +338,7 @@ impl HostHandle {
 
     /// How many messages were taken into a handler, over all incarnations.
     pub fn handled(&self) -> u64 {
-        self.target.handled()
+        self.core().handled()
     }
 
     /// Returns how often a message was stashed, over all incarnations. [`handled`](Self::handled)
@@ -277,21 +348,9 @@ impl HostHandle {
         self.target.times_stashed()
     }
 
-    /// Marks the tasks that run now, for [`has_marked_tasks`](Self::has_marked_tasks).
-    #[doc(hidden)]
-    pub fn mark_tasks(&self) {
-        self.target.mark_tasks();
-    }
-
-    /// Returns whether a task that ran at the last [`mark_tasks`](Self::mark_tasks) still runs.
-    #[doc(hidden)]
-    pub fn has_marked_tasks(&self) -> bool {
-        self.target.has_marked_tasks()
-    }
-
     /// Whether its incarnation has a timer that is still to fire.
     pub fn has_timers(&self) -> bool {
-        self.target.has_timers()
+        self.core().has_timers()
     }
 
     /// Returns a boxed [`ActorRef`] with the message type of the address.
@@ -301,12 +360,27 @@ impl HostHandle {
 
     /// The path of the address.
     pub fn path(&self) -> Arc<str> {
-        self.target.path()
+        self.core().path()
     }
 
     /// The address as a leaf of the tree. Restarts are counted as incarnations after the first.
     pub fn inspect(&self) -> TreeSnapshot {
-        self.target.inspect()
+        inspect(&*self.target)
+    }
+
+    fn core(&self) -> &Core {
+        self.target.core()
+    }
+
+    fn command(&self, commands: u32) {
+        self.core().send_command(commands);
+        self.have_commands_read();
+    }
+
+    fn have_commands_read(&self) {
+        if !self.core().attends() {
+            self.target.wake();
+        }
     }
 }
 
@@ -318,175 +392,43 @@ impl fmt::Debug for HostHandle {
 
 /// A cell with its message type erased.
 pub(crate) trait Hosted: Send + Sync {
-    fn start(&self);
-    fn stop(&self, drain: bool);
-    fn renew(&self);
-    fn is_renewal_deferred(&self) -> bool;
-    fn start_missed_drain(&self) -> bool;
-    fn join_restart_group(&self, group: RestartGroup);
-    fn kill(&self);
-    fn inject(&self, is_on: bool);
-    fn mark(&self, state: AddressState);
+    fn core(&self) -> &Core;
+    fn address(&self) -> usize;
+    /// Wakes the run loop.
+    fn wake(&self);
     fn close(&self);
-    fn has_messages(&self) -> bool;
-    fn discard_queue(&self, reason: DeadLetterReason);
-    fn release(&self);
-    fn retire(&self);
-    fn state(&self) -> AddressState;
+    fn reopen(&self);
+    fn drain(&self, request: Input);
     fn queue_depth(&self) -> usize;
     fn mailbox_load(&self) -> MailboxLoad;
-    fn handled(&self) -> u64;
+    fn has_stashed(&self) -> bool;
     fn times_stashed(&self) -> u64;
-    fn mark_tasks(&self);
-    fn has_marked_tasks(&self) -> bool;
-    fn has_timers(&self) -> bool;
     fn reference(self: Arc<Self>) -> Box<dyn Any + Send>;
-    fn path(&self) -> Arc<str>;
-    fn inspect(&self) -> TreeSnapshot;
-}
-
-impl<M: Send + 'static> Cell<M> {
-    fn command(&self, commands: u32) {
-        self.core.send_command(commands);
-        self.have_commands_read();
-    }
-
-    fn have_commands_read(&self) {
-        if !self.core.attends() {
-            self.queue.signal().wake();
-        }
-    }
 }
 
 impl<M: Send + 'static> Hosted for Cell<M> {
-    fn start(&self) {
-        self.core.request_start();
-        // The drain has outlasted a renewal or a crash, whose restart has opened the mailbox.
-        if self.core.is_draining() && !self.core.is_drain_held() {
-            self.queue.close();
-        }
-        self.have_commands_read();
+    fn core(&self) -> &Core {
+        &self.core
     }
 
-    fn stop(&self, drain: bool) {
-        if drain {
-            self.drain(command::SHUTDOWN);
-        } else {
-            self.core.send_command(command::SHUTDOWN);
-        }
-        self.have_commands_read();
-        // The request may have cancelled the start that follows a renewal.
-        self.core.wake_restart_group();
+    fn address(&self) -> usize {
+        Cell::address(self)
     }
 
-    fn renew(&self) {
-        self.command(command::RENEW);
-    }
-
-    fn is_renewal_deferred(&self) -> bool {
-        self.core.is_renewal_deferred()
-    }
-
-    fn start_missed_drain(&self) -> bool {
-        let has_work = || self.has_messages() || self.core.is_drain_held();
-        if !self.core.has_missed_drain() || !has_work() {
-            return false;
-        }
-
-        // Unlike a plain start, this keeps the drain and the stop, so the mailbox stays closed.
-        self.core
-            .take_commands(command::RENEW | command::DEFERRED | command::RENEWED);
-        self.command(command::TELL_RESTARTING | command::START);
-        true
-    }
-
-    fn join_restart_group(&self, group: RestartGroup) {
-        if !self.core.join_restart_group(group) {
-            return;
-        }
-
-        // The pending waits of this actor, and those for it, must be checked again.
-        self.have_commands_read();
-        if let Some(tasks) = self.core.running_tasks() {
-            tasks.probe();
-        }
-        self.core.wake_restart_group();
-    }
-
-    fn kill(&self) {
-        self.command(command::KILL);
-        self.core.wake_restart_group();
-    }
-
-    fn inject(&self, is_on: bool) {
-        if is_on {
-            self.command(command::INJECT);
-        } else {
-            self.core.take_commands(command::INJECT);
-        }
-    }
-
-    fn mark(&self, state: AddressState) {
-        if self.core.state() == AddressState::Gone {
-            return;
-        }
-        let commands = match state {
-            AddressState::Restarting => {
-                // A drain may have closed it.
-                self.core.end_drain();
-                if self.core.is_discarding_closed() {
-                    command::TELL_RESTARTING | command::REOPEN
-                } else {
-                    self.queue.reopen();
-                    command::TELL_RESTARTING
-                }
-            }
-            AddressState::Stopped => {
-                self.core
-                    .take_commands(command::RENEWED | command::OUTLASTS | command::REOPEN);
-                self.queue.close();
-                command::TELL_STOPPED | command::DISCARD_CLOSED
-            }
-            AddressState::Running | AddressState::Gone => return,
-        };
-        if !self.core.mark(state) {
-            self.queue.close();
-            return;
-        }
-
-        // The state can change without an exit or a start, for example during a backoff.
-        self.core.notify_intakes();
-
-        // The task of the address notifies the watchers, because they run user code and this caller
-        // may hold locks.
-        self.command(commands);
+    fn wake(&self) {
+        self.queue.signal().wake();
     }
 
     fn close(&self) {
         self.queue.close();
     }
 
-    fn has_messages(&self) -> bool {
-        !self.queue.is_empty() || self.has_stashed() || self.core.has_unattended_work()
+    fn reopen(&self) {
+        self.queue.reopen();
     }
 
-    fn discard_queue(&self, reason: DeadLetterReason) {
-        self.command(match reason {
-            DeadLetterReason::GroupRestart => command::DISCARD_GROUP,
-            _ => command::DISCARD_STOPPED,
-        });
-    }
-
-    fn release(&self) {
-        self.command(command::RELEASE);
-    }
-
-    fn retire(&self) {
-        self.command(command::RETIRE);
-    }
-
-    fn state(&self) -> AddressState {
-        self.core.state()
+    fn drain(&self, request: Input) {
+        Cell::drain(self, request);
     }
 
     fn queue_depth(&self) -> usize {
@@ -497,61 +439,40 @@ impl<M: Send + 'static> Hosted for Cell<M> {
         self.queue.load()
     }
 
-    fn handled(&self) -> u64 {
-        self.core.handled()
+    fn has_stashed(&self) -> bool {
+        Cell::has_stashed(self)
     }
 
     fn times_stashed(&self) -> u64 {
         Cell::times_stashed(self)
     }
 
-    fn mark_tasks(&self) {
-        if let Some(tasks) = self.core.running_tasks() {
-            tasks.mark();
-        }
-    }
-
-    fn has_marked_tasks(&self) -> bool {
-        let tasks = self.core.running_tasks();
-        tasks.is_some_and(|tasks| tasks.has_marked())
-    }
-
-    fn has_timers(&self) -> bool {
-        self.core.has_timers()
-    }
-
     fn reference(self: Arc<Self>) -> Box<dyn Any + Send> {
         Box::new(ActorRef { cell: self })
     }
-
-    fn path(&self) -> Arc<str> {
-        self.core.path()
-    }
-
-    fn inspect(&self) -> TreeSnapshot {
-        TreeSnapshot {
-            path: self.core.path(),
-            kind: "actor".into(),
-            state: self.core.state().kind().into(),
-            queue_depth: Some(self.queue.len()),
-            handled: Some(self.core.handled()),
-            shed: self.queue.load().given_up(),
-            restarts: self.core.incarnation().saturating_sub(1),
-            last_exits: self.core.last_exit().into_iter().collect(),
-            since_last_exit: None,
-            children: inspect_details(&self.core, self.address()),
-        }
-    }
 }
 
-/// Returns the nodes that a snapshot shows below an actor: its tasks, and its deadlock.
-fn inspect_details(core: &crate::actor::cell::Core, address: usize) -> Vec<TreeSnapshot> {
+/// Returns an address as a leaf of a snapshot, with its tasks and its deadlock below it.
+pub(crate) fn inspect(address: &dyn Hosted) -> TreeSnapshot {
+    let core = address.core();
     let mut details = Vec::new();
     if let Some(tasks) = core.running_tasks() {
         let path = format!("{}/tasks", core.path());
         let state = format!("{} of {} running", tasks.running(), tasks.max());
         details.push(TreeSnapshot::new(path, "tasks", state));
     }
-    details.extend(core.system.deadlock_detector().inspect(address));
-    details
+    details.extend(core.system.deadlock_detector().inspect(address.address()));
+
+    TreeSnapshot {
+        path: core.path(),
+        kind: "actor".into(),
+        state: core.state().kind().into(),
+        queue_depth: Some(address.queue_depth()),
+        handled: Some(core.handled()),
+        shed: address.mailbox_load().given_up(),
+        restarts: core.incarnation().saturating_sub(1),
+        last_exits: core.last_exit().into_iter().collect(),
+        since_last_exit: None,
+        children: details,
+    }
 }

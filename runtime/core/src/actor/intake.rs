@@ -16,14 +16,11 @@ use std::{
 use tokio::sync::Notify;
 
 use crate::AddressState;
-use crate::actor::{
-    cell::{Cell, Core, command},
-    reference::ActorRef,
-};
+use crate::actor::{cell::lifecycle::Input, host::Hosted, reference::ActorRef};
 
 /// Holds each drain of an address until [`release`](Self::release) is called or this is dropped.
 pub struct Intake {
-    address: Arc<dyn Address>,
+    address: Arc<dyn Hosted>,
     signal: Arc<Signal>,
 }
 
@@ -33,32 +30,6 @@ pub(crate) struct Signal {
     pub(crate) changed: Notify,
     /// Whether the intake has released the current drain. It changes under the address's lock.
     pub(crate) has_released: AtomicBool,
-}
-
-/// A cell with its message type erased.
-trait Address: Send + Sync {
-    fn core(&self) -> &Core;
-    fn queue_depth(&self) -> usize;
-    fn release_drain(&self);
-}
-
-impl<M: Send + 'static> Address for Cell<M> {
-    fn core(&self) -> &Core {
-        &self.core
-    }
-
-    fn queue_depth(&self) -> usize {
-        self.queue.len()
-    }
-
-    fn release_drain(&self) {
-        // The mailbox closes first. Otherwise it could accept a message after the actor has exited.
-        if self.core.is_drain_held() {
-            self.queue.close();
-            self.core.take_commands(command::HELD);
-            self.queue.signal().wake();
-        }
-    }
 }
 
 impl Intake {
@@ -97,7 +68,10 @@ impl Intake {
     /// Lets a held drain close the mailbox and finish, once the other intakes have done the same.
     pub fn release(&self) {
         if self.address.core().release_intake(&self.signal) {
-            self.address.release_drain();
+            // The mailbox closes first. Otherwise it could accept a message after the exit.
+            self.address.close();
+            self.address.core().apply(Input::Release);
+            self.address.wake();
         }
     }
 }

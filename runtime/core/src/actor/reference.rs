@@ -10,7 +10,10 @@ use std::{
 use crate::{
     actor::{
         ask::Ask,
-        cell::{Cell, command},
+        cell::{
+            Cell, command,
+            lifecycle::{Input, Want},
+        },
         monitor::{Monitor, MonitorEvent},
         recipient::Recipient,
         tell::{Tell, TellAllError, tell_all},
@@ -270,9 +273,7 @@ impl<M> ActorRef<M> {
     /// # }
     /// ```
     pub fn stop(&self) {
-        self.cell
-            .core
-            .send_command(command::STOP | command::OVERTAKES);
+        self.cell.core.apply(Input::Ask(Want::StopNow));
         self.cell.queue.signal().wake();
     }
 
@@ -310,11 +311,11 @@ impl<M> ActorRef<M> {
     #[doc(alias = "stop_gracefully", alias = "PoisonPill")]
     pub fn drain(&self) {
         // A stopped actor has nothing to drain, and an explicit restart must not end at once.
-        let outlasts = match self.state() {
-            AddressState::Running | AddressState::Restarting => command::OUTLASTS,
-            AddressState::Stopped | AddressState::Gone => 0,
+        let want = match self.state() {
+            AddressState::Running | AddressState::Restarting => Want::LastingDrain,
+            AddressState::Stopped | AddressState::Gone => Want::Drain,
         };
-        self.cell.drain(outlasts);
+        self.cell.drain(Input::Ask(want));
         self.cell.queue.signal().wake();
     }
 
@@ -380,14 +381,6 @@ impl<M> ActorRef<M> {
     #[must_use]
     pub fn is_handling(&self) -> bool {
         self.cell.core.is_handling() && self.state() == AddressState::Running
-    }
-
-    /// Returns whether the actor has exited for recycling, and accepts messages for its next
-    /// incarnation. The routers of other crates need it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_recycled(&self) -> bool {
-        self.cell.core.is_recycled() && !self.cell.queue.is_closed()
     }
 
     /// Returns whether stashed messages or task results wait outside the mailbox.

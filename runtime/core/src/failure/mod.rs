@@ -20,10 +20,11 @@ use crate::failure::panics::Contained;
 /// Cloning costs one increment. A backtrace is captured when the environment enables backtraces
 /// (`RUST_BACKTRACE` or `RUST_LIB_BACKTRACE`), and costs nothing otherwise.
 ///
-/// A supervisor keeps the last failures of a child, with their errors. An error should therefore not
-/// own a [`Reply`](crate::Reply), whose asker would keep waiting. From an error that returns a message,
-/// such as [`TellError`](crate::TellError), `?` keeps only the text. If you wrap such an error in
-/// your own, take the message out first.
+/// A supervisor keeps the last failures of a child, so a [`Reply`](crate::Reply) in an error would
+/// keep its asker waiting. A failure therefore keeps only the text of an error that returns a message,
+/// such as [`TellError`](crate::TellError) or a channel's `SendError`. The same applies to an error of
+/// your own if the handler of an ask returns it without dropping the reply. An error of your own must
+/// not own the reply of another message.
 ///
 /// ```
 /// use treewarden_runtime::Failure;
@@ -49,6 +50,8 @@ struct Inner {
     is_location_ours: bool,
     backtrace: Backtrace,
     is_permanent: bool,
+    /// Whether the error is a value of the program that could have a `Reply` in it.
+    may_own_reply: bool,
 }
 
 impl Failure {
@@ -63,7 +66,7 @@ impl Failure {
     /// ```
     #[track_caller]
     pub fn msg(text: impl Into<String>) -> Self {
-        Self::boxed(text.into().into())
+        Self::new(text.into().into(), None, false)
     }
 
     /// Creates a failure from a boxed error.
@@ -74,7 +77,7 @@ impl Failure {
                 let AsError(failure) = *failure;
                 failure
             }
-            Err(error) => Self::new(error, None, false),
+            Err(error) => Self::new(error, None, false).of_program(),
         }
     }
 
@@ -105,6 +108,7 @@ impl Failure {
                 is_location_ours: false,
                 backtrace: Backtrace::capture(),
                 is_permanent,
+                may_own_reply: false,
             }),
         }
     }
@@ -184,6 +188,26 @@ impl Failure {
         std::iter::successors(Some(first), |&error| error.source())
     }
 
+    fn of_program(mut self) -> Self {
+        if let Some(inner) = Arc::get_mut(&mut self.inner) {
+            inner.may_own_reply = true;
+        }
+        self
+    }
+
+    /// Replaces an error that may own a `Reply` with its text, because only the drop of that error
+    /// could end the ask.
+    pub(crate) fn without_reply(mut self) -> Self {
+        if self.inner.may_own_reply
+            && let Ok(text) = panics::contain(|| format!("{self:#}"))
+            && let Some(inner) = Arc::get_mut(&mut self.inner)
+        {
+            inner.error = Contained::new(text.into(), "the error of a failure");
+            inner.text = None;
+        }
+        self
+    }
+
     /// Appends a remark to the text. A failure that is already shared stays as it is.
     pub(crate) fn with_remark(mut self, remark: &str) -> Self {
         // The error's `Display` is the user's code.
@@ -203,7 +227,16 @@ impl<E: Error + Send + Sync + 'static> From<E> for Failure {
         if needs_drop::<E>() && returns_a_message(type_name::<E>()) {
             return Self::msg(error.to_string());
         }
-        Self::new(Box::new(error), None, false)
+
+        let failure = Self::new(Box::new(error), None, false);
+        let is_known = ["std::", "core::", "alloc::", "treewarden"]
+            .iter()
+            .any(|library| type_name::<E>().starts_with(library));
+        if needs_drop::<E>() && !is_known {
+            failure.of_program()
+        } else {
+            failure
+        }
     }
 }
 
@@ -217,8 +250,9 @@ fn returns_a_message(error_type: &str) -> bool {
         "PushError<",
         "StashFull<",
     ];
-    error_type.starts_with("treewarden")
-        && GENERIC_TYPES.iter().any(|name| error_type.contains(name))
+    const OF_CHANNELS: [&str; 3] = ["SendError<", "SendTimeoutError<", "::Reply<"];
+    let is_among = |names: &[&str]| names.iter().any(|name| error_type.contains(name));
+    is_among(&OF_CHANNELS) || (error_type.starts_with("treewarden") && is_among(&GENERIC_TYPES))
 }
 
 impl From<Failure> for Box<dyn Error> {

@@ -61,6 +61,28 @@ struct ErasedWeigher {
     message: &'static str,
 }
 
+impl PartialEq for Mailbox {
+    /// Two mailboxes with functions or a custom policy are equal only if one is a clone of the other.
+    fn eq(&self, other: &Self) -> bool {
+        let policies = match (&self.policy, &other.policy) {
+            (Policy::BuiltIn(one), Policy::BuiltIn(another)) => one == another,
+            (Policy::Custom(one), Policy::Custom(another)) => Arc::ptr_eq(one, another),
+            (Policy::Shed(one), Policy::Shed(another)) => one == another,
+            (Policy::Fair, Policy::Fair) => true,
+            _ => false,
+        };
+        let functions = |mailbox: &Self| {
+            let key = mailbox.key.as_ref();
+            let weigher = mailbox.weigher.as_ref();
+            (
+                key.map(|key| Arc::as_ptr(&key.key_of).addr()),
+                weigher.map(|weigher| Arc::as_ptr(&weigher.weigh).addr()),
+            )
+        };
+        policies && self.capacity == other.capacity && functions(self) == functions(other)
+    }
+}
+
 impl Mailbox {
     /// The default capacity, in messages.
     pub const DEFAULT_CAPACITY: usize = 1024;

@@ -133,8 +133,8 @@ pub(crate) trait Reservation: Send + Sync {
     fn is_void(&self, _handled: u64) -> bool {
         false
     }
-    /// Whether the next incarnation handles the message, if it is left in the stash at a renewal.
-    fn outlasts_renewal(&self) -> bool {
+    /// Whether the next incarnation handles the message, if it is left in the stash at a recycling.
+    fn outlasts_recycling(&self) -> bool {
         true
     }
     fn is_of_timer(&self) -> bool {

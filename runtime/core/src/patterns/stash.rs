@@ -16,7 +16,6 @@ use crate::actor::cell::{Cell, command};
 use crate::actor::context::Context;
 use crate::actor::reference::AddressState;
 use crate::base::dead_letter_reason::DeadLetterReason;
-use crate::failure::exit::ExitReason;
 use crate::mailbox::MessageHeader;
 use crate::message::envelope::{Envelope, MessageContext};
 use crate::message::scope;
@@ -190,6 +189,14 @@ impl<A: Actor> Context<A> {
     }
 }
 
+/// What becomes of the task results that an incarnation has not handled.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TaskResults {
+    Discard,
+    /// The next incarnation handles them.
+    Keep,
+}
+
 /// The stash of an address.
 struct Stashed<M> {
     config: Stash,
@@ -220,12 +227,12 @@ fn is_task_result<M>(envelope: &Envelope<M>) -> bool {
     context.is_some_and(|context| context.reservation.is_some())
 }
 
-fn outlasts_renewal<M>(envelope: &Envelope<M>) -> bool {
+fn outlasts_recycling<M>(envelope: &Envelope<M>) -> bool {
     let reservation = envelope
         .header
         .get()
         .and_then(|context| context.reservation.as_ref());
-    reservation.is_none_or(|reservation| reservation.0.outlasts_renewal())
+    reservation.is_none_or(|reservation| reservation.0.outlasts_recycling())
 }
 
 /// Detaches a task result from its incarnation, so that the next incarnation handles it.
@@ -323,20 +330,19 @@ impl<M: Send + 'static> Cell<M> {
     }
 
     /// Passes the stash of an incarnation that has ended on to the next one.
-    pub(crate) fn settle_stash(&self, reason: &ExitReason) {
+    pub(crate) fn settle_stash(&self, task_results: TaskResults) {
         if !self.core.has_stash() {
             return;
         }
-        let is_renewed = reason.is_orderly() && self.core.is_renewed();
         let stale = self.with_stash(|stashed| {
             // Messages that were stashed again are older than those not yet replayed.
             let all = stashed.waiting.drain(..).chain(stashed.replay.drain(..));
             let (mut results, mut messages): (VecDeque<_>, _) = all.partition(is_task_result);
 
-            // A renewal must lose no task results. The next incarnation does not know which tasks
+            // Recycling must lose no task results. The next incarnation does not know which tasks
             // were running, so it would take them for its own if it began new work first.
-            if is_renewed {
-                (stashed.replay, results) = results.into_iter().partition(outlasts_renewal);
+            if task_results == TaskResults::Keep {
+                (stashed.replay, results) = results.into_iter().partition(outlasts_recycling);
                 stashed.replay.iter_mut().for_each(give_to_the_next);
             }
             stashed.replay.append(&mut messages);

@@ -266,7 +266,7 @@ fn next_item<'a, M: Send + 'static, S: Stream>(
 }
 
 /// The reservation of an item, or of the end of a stream. It ties the message to its incarnation,
-/// so that a renewal or a drain waits for it, and the successor of any other exit discards it.
+/// so that recycling or a drain waits for it, and the successor of any other exit discards it.
 struct Item {
     incarnation: u64,
     _unhandled: Unhandled,

@@ -12,8 +12,8 @@ use super::{HeldRoots, System};
 use crate::{
     Failure,
     actor::{
-        cell::{Cell, command},
-        host::{HostHandle, Hosted},
+        cell::{Cell, command, lifecycle::Input},
+        host::{self, HostHandle},
         reference::{ActorRef, AddressState},
     },
     monitoring::{
@@ -142,7 +142,7 @@ impl System {
         cell.core.set_root_key(key);
         if self.is_closed() {
             // The system has been shut down, so the actor stops before its first message.
-            cell.core.send_command(command::SHUTDOWN);
+            cell.core.apply(Input::ShutDown { drains: false });
         }
         ActorRef { cell: cell.clone() }
     }
@@ -248,7 +248,7 @@ impl System {
 
 impl<M: Send + 'static> Inspect for Cell<M> {
     fn inspect(&self) -> TreeSnapshot {
-        Hosted::inspect(self)
+        host::inspect(self)
     }
 
     fn is_parent(&self) -> bool {
@@ -276,7 +276,7 @@ impl<M: Send + 'static> Root for Cell<M> {
     fn kill(self: Arc<Self>, path: &str) -> bool {
         let is_it = *self.core.path() == *path;
         if is_it {
-            Hosted::kill(&*self);
+            HostHandle::new(self).kill();
         }
         is_it
     }
@@ -289,7 +289,8 @@ impl<M: Send + 'static> Root for Cell<M> {
 
             let (mut monitor, inbox) = crate::actor::monitor::Monitor::new();
             self.watch(inbox);
-            self.stop(false);
+            self.core.apply(Input::ShutDown { drains: false });
+            self.queue.signal().wake();
             let ended = async {
                 while self.core.state() != AddressState::Gone && monitor.next().await.is_some() {}
             };
@@ -299,7 +300,8 @@ impl<M: Send + 'static> Root for Cell<M> {
                 .is_err()
             {
                 tracing::warn!(path = %self.core.path(), "did not stop in time; killed");
-                self.kill();
+                self.core.send_command(command::KILL);
+                self.queue.signal().wake();
                 ended.await;
             }
         })

@@ -7,11 +7,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use treewarden_runtime::host::{HostHandle, Life, Observer};
+use treewarden_runtime::host::{HostHandle, Life, Observer, RecyclingStep};
 use treewarden_runtime::plumbing::{Contained, contain};
 use treewarden_runtime::{ActorRef, AddressState, Dispatcher, ExitReason, Failure, Panic, Suspect};
 
 use super::numbers::number_in;
+use super::recycling::Recycling;
 use super::{Core, Message};
 use crate::driver::{ChildSite, SupervisorCell};
 use crate::events::report::TreeEvent;
@@ -43,6 +44,9 @@ pub(crate) struct ChildEntry {
     pub(super) may_drain: bool,
     /// Whether the child has been reported as unfinished since its last start.
     pub(super) is_reported: bool,
+    /// Whether the child has joined the restart group of its supervisor since its last start.
+    pub(super) is_in_restart_group: bool,
+    pub(super) recycling: Option<Box<Recycling>>,
 }
 
 impl ChildEntry {
@@ -96,6 +100,8 @@ impl ChildEntry {
             always_drains: child.options.always_drains,
             may_drain: false,
             is_reported: false,
+            is_in_restart_group: false,
+            recycling: None,
         })
     }
 
@@ -103,6 +109,7 @@ impl ChildEntry {
     pub(crate) fn mark(&mut self, state: AddressState) {
         if state != AddressState::Restarting {
             self.close_mailbox();
+            self.pass_turn_on();
         }
         self.kind.mark(state);
     }
@@ -238,6 +245,12 @@ impl Observer for ChildObserver {
     fn on_life_at_rest(&self, life: Life) {
         if let Some((cell, message)) = self.message(life) {
             crate::driver::shell::handle_inline(&cell, message);
+        }
+    }
+
+    fn on_recycling(&self, step: RecyclingStep) {
+        if let Some((cell, child)) = self.cell.upgrade().zip(self.key()) {
+            crate::driver::shell::handle_inline(&cell, Message::Recycling { child, step });
         }
     }
 

@@ -3,9 +3,8 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Weak};
 
-use treewarden_runtime::host::{HostHandle, Life, Observer, RestartGroup};
-use treewarden_runtime::plumbing::contain;
-use treewarden_runtime::{AddressState, ExitReason, Failure, NodeReading, Panic};
+use treewarden_runtime::host::{Life, Observer, RestartGroup};
+use treewarden_runtime::{AddressState, ExitReason, Failure, Panic};
 
 use super::{ChildEntry, Core, Message};
 use crate::driver::SupervisorCell;
@@ -16,23 +15,21 @@ use crate::machine::{
     Answer, ChildKey, ChildRole, Command, DrainCommand, Escalation, ExitCause, LOOK_EVERY, Mark,
     Output, Reason, Report, Restart,
 };
-use crate::policy::Memory;
 
 /// The number of commands after which the supervisor's task yields. Most commands wake a task, and
 /// these fit into the queue of a tokio worker, so they delay other tasks only briefly.
 pub(super) const SLICE: usize = 128;
 
 impl Core {
-    /// Executes the machine's commands, then applies pending changes.
+    /// Executes the machine's commands, and ends the waits for the children that have exited.
     pub(super) fn execute(&mut self, cell: &SupervisorCell) {
         self.execute_commands(cell);
-        self.make_changes(cell);
         self.exit_waiters
             .retain(|(key, _)| self.machine.is_live(*key));
     }
 
-    /// Executes a slice of the machine's commands without applying pending changes. If the slice is
-    /// full, the supervisor's task continues in its next turn, and no message is handled until then.
+    /// Executes a slice of the machine's commands. If the slice is full,
+    /// the supervisor's task continues in its next turn, and no message is handled until then.
     pub(super) fn execute_commands(&mut self, cell: &SupervisorCell) {
         if std::mem::take(&mut self.has_commands_left) {
             self.machine.resume_at(self.now());
@@ -60,8 +57,6 @@ impl Core {
                     }
                 }),
                 Command::Look { child, generation } => self.look(cell, child, generation),
-                Command::Renew { child, .. } => self.renew(child),
-                Command::Measure { child, generation } => self.measure(cell, child, generation),
                 Command::Mark { child, mark } => self.mark(cell, child, mark),
                 Command::DiscardQueue { child } => {
                     self.with(child, |entry| entry.kind.discard_queue())
@@ -117,9 +112,7 @@ impl Core {
                     entry.mark(AddressState::Restarting);
                 }
             }),
-            DrainCommand::JoinRestartGroup { child } => self.with(child, |entry| {
-                entry.kind.join_restart_group(RestartGroup::of(&cell.path));
-            }),
+            DrainCommand::JoinRestartGroup { child } => self.join_restart_group(cell, child),
             DrainCommand::StopWork => {
                 // The tokens come first, because they decide whether the work gets its time.
                 cell.cancel_tokens();
@@ -133,14 +126,14 @@ impl Core {
                 if self.machine.stop_cause().is_some() || cell.grace_period().is_some() => {}
             DrainCommand::DropWork => self.drop_work(cell),
             DrainCommand::CancelRestart { child } => self.cancel_restart(cell, child),
-            DrainCommand::CancelRenewal { child } => {
-                // Only an actor hands work over. Any other child has finished as after a stop.
-                let entry = self.machine.child(child).map(|child| child.handle());
-                if entry.is_some_and(|entry| entry.kind.host().is_some()) {
-                    self.note_unfinished(cell, child);
-                }
-            }
         }
+    }
+
+    pub(super) fn join_restart_group(&mut self, cell: &SupervisorCell, child: ChildKey) {
+        self.with(child, |entry| {
+            entry.is_in_restart_group = true;
+            entry.kind.join_restart_group(RestartGroup::of(&cell.path));
+        });
     }
 
     /// Sets the restart policy that applies when this supervisor exits.
@@ -163,7 +156,7 @@ impl Core {
         self.with(child, |entry| entry.mark(state_of(mark)));
     }
 
-    fn start(&mut self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
+    pub(super) fn start(&mut self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
         if generation == 1 {
             self.assign_key(child);
         }
@@ -179,6 +172,7 @@ impl Core {
             entry.is_overdue = false;
             entry.may_drain = false;
             entry.is_reported = false;
+            entry.is_in_restart_group = false;
             let ordered = catch_unwind(AssertUnwindSafe(|| {
                 entry.kind.configure(restart, shutdown);
                 entry.kind.start(generation);
@@ -202,27 +196,13 @@ impl Core {
         self.confirm_start_of_spawned(cell, child, generation);
     }
 
-    /// Continues the stop of an actor in its next incarnation, if the one that has exited for
-    /// recycling has missed its drain. Returns whether it did, in which case the exit does not count.
-    pub(super) fn start_missed_drain(&mut self, key: ChildKey, generation: u64) -> bool {
-        let child = self.machine.child(key).map(|child| child.handle());
-        let host = child
-            .filter(|entry| entry.may_drain)
-            .and_then(|entry| entry.kind.host());
-        let is_started = host.is_some_and(|host| host.start_missed_drain());
-        if is_started {
-            self.machine.pass_stop_to_successor(key, generation);
-        }
-        is_started
-    }
-
-    /// Exchanges what a subtree and the recycling of an actor must know before a start.
+    /// Exchanges what a subtree and the recycling of a child must know before a start.
     fn prepare_start(&mut self, key: ChildKey, generation: u64) {
         let Some(child) = self.machine.child(key) else {
             return;
         };
 
-        // A subtree that was added or restored may first start as part of a restart.
+        // A subtree that was restored may first start as part of a restart.
         if generation == 1
             && child.spec().role == ChildRole::Supervisor
             && self.machine.retries_start()
@@ -231,51 +211,9 @@ impl Core {
             subtree.core.locked().machine.expect_retry_of_start();
         }
 
-        if child.spec().recycle().is_some()
-            && let Some(host) = child.handle().kind.host()
-        {
-            let handled = host.handled().saturating_sub(host.times_stashed());
-            self.machine.note_handled_at_start(key, handled);
+        if child.spec().recycle().is_some() {
+            self.with(key, ChildEntry::begin_count);
         }
-    }
-
-    fn measure(&mut self, cell: &SupervisorCell, child: ChildKey, generation: u64) {
-        let Some(measured) = self.machine.child(child) else {
-            return;
-        };
-        let host = measured.handle().kind.host();
-        let times_stashed = host.as_ref().map_or(0, HostHandle::times_stashed);
-        if host.is_some_and(|host| host.is_renewal_deferred()) {
-            return self.machine.defer_renewal(child, generation);
-        }
-
-        let kind = &measured.handle().kind;
-        let mut node = NodeReading::new(measured.handle().path().clone(), "", "");
-        kind.figures(&mut node);
-        // A large stash would otherwise make each successor due as soon as it has stashed it again.
-        let handled = node.totals.handled.saturating_sub(times_stashed);
-        let message = move |memory| Message::Measured {
-            child,
-            generation,
-            handled,
-            memory,
-        };
-
-        let recycle = measured.spec().recycle();
-        let measure = match recycle.and_then(|recycle| recycle.memory.as_ref()) {
-            Some((_, Memory::Measured(measure))) => measure.clone(),
-            Some((_, Memory::Own)) => return cell.inbox.send(message(kind.memory())),
-            None => return cell.inbox.send(message(None)),
-        };
-
-        // The program's function may panic, and may look up a child, which locks this core.
-        let supervisor = cell.myself.clone();
-        cell.system.spawn_task(&cell.runtime, async move {
-            let memory = contain(|| measure()).ok();
-            if let Some(supervisor) = supervisor.upgrade() {
-                supervisor.inbox.send(message(memory));
-            }
-        });
     }
 
     /// Runs a child's dependency probes sequentially, or waits for its deleted dependency, in a
@@ -312,7 +250,12 @@ impl Core {
     }
 
     /// Counts a report of the machine, adds the child's path, and publishes it as a tree event.
-    fn report(&mut self, cell: &SupervisorCell, child: ChildKey, report: Report<ExitReason>) {
+    pub(super) fn report(
+        &mut self,
+        cell: &SupervisorCell,
+        child: ChildKey,
+        report: Report<ExitReason>,
+    ) {
         let is_stopping = self.machine.stop_cause().is_some();
         let Some(entry) = self.machine.handle_mut(child) else {
             return;

@@ -6,6 +6,7 @@
 //! | `entry` | the state and the observer of each child |
 //! | `execute` | execution of the machine's commands |
 //! | `change` | changes of settings and specifications |
+//! | `recycling` | replacing healthy children |
 //! | `numbers` | finding dynamic children by their path |
 //! | `spawned` | the requests of spawned children's handles, and how those children are stopped |
 //! | `one_shots` | the table of one-shot futures, and their drain |
@@ -16,6 +17,7 @@ mod entry;
 mod execute;
 mod numbers;
 pub(crate) mod one_shots;
+mod recycling;
 mod release;
 mod spawned;
 
@@ -27,11 +29,10 @@ use std::task::Waker;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::host::{Life, RestartGroup};
+use treewarden_runtime::host::{Life, RecyclingStep, RestartGroup};
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Panic, Totals};
 
-pub(crate) use self::change::{ChangedBy, PendingChange};
 pub(crate) use self::entry::{ChildAddress, ChildEntry};
 pub(crate) use self::execute::End;
 use self::numbers::Numbers;
@@ -85,12 +86,12 @@ pub(crate) enum Message {
     Begin,
     /// A lifecycle event of a child.
     Life { child: ChildKey, life: Life },
-    /// The message count and memory usage of a child that is recycled.
-    Measured {
+    /// A child is due for recycling, and has its turn.
+    Recycle(recycling::Turn),
+    /// The progress of an actor that is recycled.
+    Recycling {
         child: ChildKey,
-        generation: u64,
-        handled: u64,
-        memory: Option<u64>,
+        step: RecyclingStep,
     },
     /// The result of a child's dependency probes.
     Looked {
@@ -102,8 +103,6 @@ pub(crate) enum Message {
     Spawn(Box<Child>),
     /// The handle of a spawned child has changed its requests.
     Requested(Arc<Control>),
-    /// A request to apply new settings and child specifications.
-    Change(Box<PendingChange>),
     /// An administration call.
     Call {
         request: Request<ChildEntry>,
@@ -124,8 +123,6 @@ pub(crate) struct Core {
     initial: Vec<(Child, Option<ChildKey>)>,
     /// The factory of a pool's workers, or of partitions. It is released together with `initial`.
     factory: Option<Equal>,
-    /// The size that the code has last specified for that pool or those partitions.
-    size_in_code: Option<usize>,
     numbers: Numbers,
     /// The listed children of a dynamic supervisor, which are also found by their ID.
     listed: HashMap<Arc<str>, ChildKey>,
@@ -147,8 +144,6 @@ pub(crate) struct Core {
     /// The IDs that calls have asked for since the machine was last idle. It has not admitted those
     /// children yet, but a spawned child must not take their IDs.
     requested_ids: HashSet<Arc<str>>,
-    /// The changes that have a place in the machine's inbox, in arrival order.
-    changes: VecDeque<PendingChange>,
     calls_made: u64,
     /// Whether the machine's commands have filled the last slice; see `execute`.
     has_commands_left: bool,
@@ -177,7 +172,6 @@ impl Core {
             machine,
             initial: Vec::new(),
             factory: None,
-            size_in_code: None,
             numbers: Numbers::default(),
             listed: HashMap::new(),
             unreleased: HashMap::new(),
@@ -189,7 +183,6 @@ impl Core {
             exit_waiters: Vec::new(),
             outer_group: None,
             requested_ids: HashSet::new(),
-            changes: VecDeque::new(),
             calls_made: 0,
             has_commands_left: false,
             timers: BTreeMap::new(),
@@ -210,7 +203,7 @@ impl Core {
         self.epoch.elapsed()
     }
 
-    /// Cleans up after the incarnation has exited: drops pending calls, changes and timers.
+    /// Cleans up after the incarnation has exited: drops pending calls and timers.
     pub(crate) fn close(&mut self, cell: &SupervisorCell) {
         // Dropping a reply sender wakes its caller, whose next call is then rejected.
         cell.inbox.set_open(false);
@@ -225,7 +218,6 @@ impl Core {
         self.calls.clear();
         self.exit_waiters.clear();
         self.requested_ids.clear();
-        self.changes.clear();
     }
 
     /// Runs the supervisor's own code. The values of users cannot make it panic, but a waker, a log
@@ -461,14 +453,16 @@ impl Core {
     /// Passes a message to the machine, without executing the resulting commands.
     fn tell_machine(&mut self, cell: &SupervisorCell, message: Message) {
         let event = match message {
+            Message::Life { child, life } if self.follow_recycling(cell, child, &life) => return,
             Message::Life { child, life } => match self.event_of_life(child, life) {
                 Some(event) => event,
                 None => return,
             },
 
-            // These two do not correspond to a single event of the machine.
+            // These do not correspond to an event of the machine.
             Message::Requested(control) => return self.apply_requests(cell, &control),
-            Message::Change(change) => return self.queue_change(*change),
+            Message::Recycle(turn) => return self.begin_recycling(cell, turn),
+            Message::Recycling { child, step } => return self.follow_run_loop(child, step),
 
             // The machine does no I/O, so it gets a call ID and the reply channel stays here.
             Message::Call { request, reply } => Event::Call {
@@ -480,18 +474,6 @@ impl Core {
                 None => return,
             },
 
-            // The results of the machine's own `Measure` and `Look` commands.
-            Message::Measured {
-                child,
-                generation,
-                handled,
-                memory,
-            } => Event::Measured {
-                child,
-                generation,
-                handled,
-                memory,
-            },
             Message::Looked {
                 child,
                 generation,
@@ -604,10 +586,6 @@ impl Core {
                 reason,
                 suspect,
             } => {
-                if self.start_missed_drain(child, generation) {
-                    return None;
-                }
-
                 // A child may react to the end of the program before its supervisor does. The
                 // machine must know that before it handles the exit, or it would restart the child.
                 if reason.is_orderly() && crate::program::ends() {

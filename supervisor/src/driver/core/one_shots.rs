@@ -373,7 +373,7 @@ impl Core {
 
     /// Records that this child has spawned a one-shot future.
     pub(crate) fn note_source_of_work(&mut self, cell: &SupervisorCell, key: ChildKey) {
-        self.machine.change_stop(key, self.now(), |spec| {
+        self.machine.change_child(key, self.now(), |spec| {
             spec.extras_mut().has_spawned_work = true;
         });
         // During a drain, the supervisor's task now has a stop command to execute.

@@ -8,8 +8,8 @@ use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
 
 use super::Core;
-use crate::driver::SupervisorCell;
 use crate::driver::control::{Control, Wait};
+use crate::driver::{StopCause, SupervisorCell};
 use crate::machine::{CallId, ChildKey, ChildRole, Event, ExitCause, Hold, Request, Target};
 use crate::spawn::Serving;
 
@@ -24,28 +24,21 @@ impl Core {
         if let Some(control) = child.handle().kind.spawned() {
             // Only a future without a token uses this, once the stop below reaches it. After a
             // failure or for a restart, nothing has asked it to return, so it is not awaited.
-            let wait = if control.requests.locked().is_aborted || self.is_replaced(cell, key) {
-                Wait::No
-            } else if self.stops_for_failure(cell) {
-                Wait::Interrupted {
+            control.set_wait(match self.stop_cause_of(cell, key) {
+                _ if control.requests.locked().is_aborted => Wait::No,
+                StopCause::Replacement => Wait::No,
+                StopCause::Failure => Wait::Interrupted {
                     had_time: child.spec().has_time_to_finish(),
-                }
-            } else if child.spec().has_own_deadline() {
-                Wait::UntilKilled
-            } else {
-                Wait::ForGracePeriod
-            };
-            control.set_wait(wait);
+                },
+                StopCause::Request if child.spec().has_own_deadline() => Wait::UntilKilled,
+                StopCause::Request => Wait::ForGracePeriod,
+            });
         } else if child.spec().role == ChildRole::Supervisor
             && let Some(subtree) = child.handle().supervisor()
         {
             // The subtree sees an ordinary shutdown, and needs the cause to stop its own futures.
-            let is_failure = self.stops_for_failure(cell);
-            subtree
-                .parent_has_failure
-                .store(is_failure, Ordering::SeqCst);
-            let is_replaced = self.is_replaced(cell, key);
-            subtree.is_replaced.store(is_replaced, Ordering::SeqCst);
+            subtree.set_parents_cause(self.stop_cause_of(cell, key));
+
             // If the subtree never starts again, its children's values can be dropped as they stop.
             if self.is_last_stop(cell, key) {
                 subtree.is_last.store(true, Ordering::SeqCst);
@@ -117,16 +110,6 @@ impl Core {
         });
     }
 
-    /// Executes a command to exit for recycling. A subtree first learns why it is stopped.
-    pub(super) fn renew(&mut self, key: ChildKey) {
-        self.with(key, |entry| {
-            if let Some(subtree) = entry.supervisor() {
-                subtree.is_replaced.store(true, Ordering::SeqCst);
-            }
-            entry.kind.renew();
-        });
-    }
-
     /// Executes a kill command. A kill of the supervisor denies a spawned future its shutdown time.
     pub(super) fn kill(&mut self, cell: &SupervisorCell, key: ChildKey) {
         if matches!(self.machine.stop_cause(), Some(ExitCause::Killed))
@@ -140,12 +123,16 @@ impl Core {
         self.with(key, |entry| entry.kind.kill());
     }
 
-    /// Returns whether a child stops only because it or an ancestor is recycled, or is restarted by
-    /// an operator.
-    fn is_replaced(&self, cell: &SupervisorCell, key: ChildKey) -> bool {
-        let is_replaced =
-            cell.is_replaced.load(Ordering::SeqCst) || self.machine.is_stopping_for_restart(key);
-        is_replaced && cell.grace_period().is_none()
+    fn stop_cause_of(&self, cell: &SupervisorCell, key: ChildKey) -> StopCause {
+        let is_replaced = cell.parents_cause() == StopCause::Replacement
+            || self.machine.is_stopping_for_restart(key);
+        if is_replaced && cell.grace_period().is_none() {
+            StopCause::Replacement
+        } else if self.stops_for_failure(cell) {
+            StopCause::Failure
+        } else {
+            StopCause::Request
+        }
     }
 
     /// Returns whether the supervisor is stopping its children because of a failure that the
@@ -153,7 +140,7 @@ impl Core {
     pub(super) fn stops_for_failure(&self, cell: &SupervisorCell) -> bool {
         let is_failure = match self.machine.stop_cause() {
             None => self.machine.is_stopping_group(),
-            Some(ExitCause::Shutdown) => cell.parent_has_failure.load(Ordering::SeqCst),
+            Some(ExitCause::Shutdown) => cell.parents_cause() == StopCause::Failure,
             Some(ExitCause::Escalated { .. } | ExitCause::StartFailed { .. }) => true,
             Some(ExitCause::Killed | ExitCause::AutoShutdown { .. }) => false,
         };
@@ -190,7 +177,7 @@ impl Core {
         };
         let requests = *control.requests.locked();
         if requests.shutdown.is_some() || requests.is_intake {
-            self.machine.change_stop(key, self.now(), |spec| {
+            self.machine.change_child(key, self.now(), |spec| {
                 spec.extras_mut().is_intake |= requests.is_intake;
                 if let Some(shutdown) = requests.shutdown {
                     spec.set_shutdown(shutdown);

@@ -22,7 +22,6 @@ crate::meter::linear![
     listed_children_that_are_stuck,
     changed_children_with_dependencies,
     group_restarts,
-    group_that_is_dissolved_in_its_backoff,
     group_that_fails_permanently,
     recycled_children,
     stuck_intake,
@@ -137,15 +136,11 @@ async fn listed_children_that_are_stuck(size: usize) {
 }
 
 async fn changed_children_with_dependencies(size: usize) {
-    let chain = |size| {
-        let rest = (1..size).map(|number| child(number).waits_for(&*(number - 1).to_string()));
-        Supervisor::one_for_one("app")
-            .child(child(0))
-            .children(rest)
-    };
-    let tree = start(chain(size)).await;
-    let changed = tree.change(chain(size / 2)).await.unwrap();
-    assert_eq!(changed.kept.len(), size / 2);
+    let rest = (1..size).map(|number| child(number).waits_for(&*(number - 1).to_string()));
+    let chain = Supervisor::one_for_one("app").child(child(0));
+    let chain = chain.children(rest);
+    let tree = start(chain.clone()).await;
+    tree.change(chain).await.unwrap();
     assert!(tree.shutdown().await.is_clean());
 }
 
@@ -160,16 +155,6 @@ async fn group_restarts(size: usize) {
         settle().await;
         assert!(actors.iter().all(|actor| actor.incarnation() > 1));
     }
-}
-
-async fn group_that_is_dissolved_in_its_backoff(size: usize) {
-    let children = || (0..size).map(|number| child(number).backoff(Backoff::constant(HOUR)));
-    let tree = start(Supervisor::one_for_all("app").children(children())).await;
-    tell(&tree.actor("0").unwrap(), Msg::Fail);
-    settle().await;
-    let independent = Supervisor::one_for_one("app").children(children());
-    tree.change(independent).await.unwrap();
-    assert_eq!(active(&tree).await, size - 1);
 }
 
 async fn group_that_fails_permanently(size: usize) {

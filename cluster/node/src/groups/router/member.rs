@@ -108,14 +108,6 @@ impl<M: RemoteMessage> Target for Member<M> {
             }
     }
 
-    fn is_recycled(&self) -> bool {
-        self.is_open
-            && match &self.reference {
-                ClusterRef::Local(actor) => actor.is_recycled() && !actor.is_draining(),
-                ClusterRef::Remote(_) => false,
-            }
-    }
-
     fn is_current(&self) -> bool {
         match &self.reference {
             ClusterRef::Local(actor) => actor.is_current(),

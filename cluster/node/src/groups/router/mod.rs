@@ -48,7 +48,6 @@ pub use self::builder::GroupRouterBuilder;
 /// [cordoned](crate::membership::Metadata::is_cordoned). It also skips members that are draining,
 /// stopped or [ejected](GroupRouterBuilder::eject), and local members that are restarting. After the
 /// link to a node has failed, the router prefers other members until a new link is established.
-/// A member that is being recycled still gets the messages of its keys, broadcasts and gathers.
 ///
 /// Messages without a key stay in the router's own zone, unless its members are all full or
 /// ineligible. Messages with a key ignore zones, so all nodes send a key to the same member as long

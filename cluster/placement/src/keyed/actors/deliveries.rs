@@ -278,7 +278,7 @@ impl<M: RemoteMessage> Actors<M> {
         let entry = state.entries.get_mut(key)?;
         entry.is_receiving = true;
         entry.called_at = Instant::now();
-        entry.has_been_idle = false;
+        entry.finishing = None;
         entry.progress.note_call();
         if replies.strong_count() > 0 {
             // Removing the answered ones only before the list would grow keeps the cost constant.

@@ -24,7 +24,7 @@ use treewarden_base::{backoff, sync::MutexExt, task};
 use treewarden_cluster::internal::{OpenReplies, shortened};
 use treewarden_runtime::{
     ActorRef, AddressState, DeadLetterReason, ExitReason, SpawnError,
-    host::{HostHandle, HostSpec, Life, Observer},
+    host::{Finishing, HostHandle, HostSpec, Life, Observer, TaskWait},
     plumbing::{guest, waits::Inspected},
 };
 
@@ -33,10 +33,7 @@ use self::{
     progress::{Counts, Outcome, Progress},
 };
 use super::{Settings, predecessors::Predecessors};
-use crate::{
-    log_limit::log_limited,
-    tasks::{TaskWait, has_tasks},
-};
+use crate::{HANDOVER_TASK_TIME, log_limit::log_limited};
 
 /// After this many failed starts in a row, the queued messages become dead letters. An exit without
 /// [`Progress`] counts as a failed start.
@@ -81,8 +78,8 @@ struct Entry<M> {
     identity: usize,
     open_replies: Vec<Weak<OpenReplies>>,
     called_at: Instant,
-    /// Whether a sweep has found the actor idle since that call, and has marked its tasks.
-    has_been_idle: bool,
+    /// The request to stop once the actor has finished its work. A call withdraws it.
+    finishing: Option<(TaskWait, Finishing)>,
     is_receiving: bool,
     /// Present during a start or a cleanup. Dropping it cancels the time limit.
     timer: Option<oneshot::Sender<()>>,
@@ -95,7 +92,6 @@ struct Entry<M> {
     /// Whether the last attempt to start has failed, and no start has succeeded since.
     is_failing: bool,
     progress: Progress,
-    task_wait: TaskWait,
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -198,6 +194,7 @@ impl<M: Send + 'static> Actors<M> {
         };
         entry.timer = None;
         entry.identity = 0;
+        entry.finishing = None;
         let has_timed_out = std::mem::take(&mut entry.has_timed_out);
 
         // This reopens a mailbox that a drain has closed.
@@ -334,37 +331,20 @@ impl<M: Send + 'static> Actors<M> {
 
     // Stops.
 
-    /// Stops the actors that have no work, and have had no call for `idle_time`, once the tasks that
-    /// ran at that point have ended.
+    /// Stops the actors that have had no call for `idle_time`, once they have no work and the tasks
+    /// that ran at that point have ended.
     pub(super) fn stop_idle(&self, idle_time: Duration) {
-        self.stop_where(|entry, now| {
-            if now.duration_since(entry.called_at) < idle_time || entry.has_work(now) {
-                return false;
-            }
-
-            // Later tasks do not count, because an actor that polls always has one.
-            if !std::mem::replace(&mut entry.has_been_idle, true) {
-                entry.host.mark_tasks();
-            }
-
-            // The work is read again, because a task delivers its result just before it stops
-            // counting.
-            !entry.host.has_marked_tasks() && !entry.has_work(now)
-        });
+        self.finish(TaskWait::RunningThen, idle_time);
     }
 
-    /// Stops the actors that have no work, and whose tasks have ended or have had their time.
+    /// Stops the actors once they have no work, and their tasks have ended or have had their time.
     pub(super) fn stop_finished(&self) {
-        self.stop_where(|entry, now| {
-            let mut task_wait = entry.task_wait;
-            let is_over = task_wait.is_over(|| entry.has_work(now), || has_tasks(&entry.host));
-            entry.task_wait = task_wait;
-            is_over
-        });
+        self.finish(TaskWait::For(HANDOVER_TASK_TIME), Duration::ZERO);
     }
 
-    /// Stops the actors that meet a condition, unless their keys have a backlog.
-    fn stop_where(&self, may_stop: impl Fn(&mut Entry<M>, Instant) -> bool) {
+    /// Asks each actor to stop when it has finished, unless it has had a call within `idle_time`, or
+    /// a caller still waits for it. Its run loop decides when that is.
+    fn finish(&self, tasks: TaskWait, idle_time: Duration) {
         let mut state = self.state.locked();
         state.abandon_dropped_asks();
 
@@ -373,8 +353,10 @@ impl<M: Send + 'static> Actors<M> {
             entries, backlogs, ..
         } = &mut *state;
         for (key, entry) in entries {
-            if !backlogs.contains_key(key) && may_stop(entry, now) {
-                entry.stop();
+            let is_asked = matches!(entry.finishing, Some((asked, _)) if asked == tasks);
+            let is_due = !is_asked && now.duration_since(entry.called_at) >= idle_time;
+            if is_due && !backlogs.contains_key(key) && !entry.has_callers(now) {
+                entry.finishing = Some((tasks, entry.actor.stop_when_finished(tasks)));
             }
         }
     }
@@ -449,7 +431,7 @@ impl<M: Send + 'static> Entry<M> {
             identity: 0,
             open_replies: Vec::new(),
             called_at: Instant::now(),
-            has_been_idle: false,
+            finishing: None,
             is_receiving: false,
             timer: None,
             has_timed_out: false,
@@ -458,7 +440,6 @@ impl<M: Send + 'static> Entry<M> {
             failed_starts: 0,
             is_failing: false,
             progress: Progress::default(),
-            task_wait: TaskWait::default(),
         }
     }
 
@@ -474,13 +455,10 @@ impl<M: Send + 'static> Entry<M> {
         }
     }
 
-    fn has_work(&self, now: Instant) -> bool {
+    fn has_callers(&self, now: Instant) -> bool {
         let mut open_replies = self.open_replies.iter().filter_map(Weak::upgrade);
         self.phase != Phase::Running
             || self.is_receiving
-            || self.actor.queue_depth() > 0
-            || self.actor.is_handling()
-            || self.actor.has_stashed()
             || open_replies.any(|replies| replies.are_awaited(now))
     }
 

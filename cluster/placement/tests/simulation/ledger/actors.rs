@@ -14,6 +14,7 @@ use treewarden_runtime::{Actor, ActorRef, Context, DeadLetterReason, Failure, Re
 use treewarden_supervisor::{Child, Supervisor};
 
 use super::Plan;
+use super::Settings;
 use super::book::{Book, End, Severity};
 use super::callers::{Handles, Route};
 use crate::simulation::program::Program;
@@ -246,7 +247,6 @@ impl Site {
         node.groups().register(&name, &site.actor(FRONT)).unwrap();
 
         let for_factory = site.clone();
-        let mailbox = site.plan.mailbox.clone();
         let party = Mutex::new(None);
         let factory = move |term: treewarden_cluster::singleton::Term| {
             // Each term has a new address.
@@ -255,8 +255,10 @@ impl Site {
             let (_, clerk) = party.get_or_insert_with(|| (term.epoch, Clerk::new(&for_factory)));
             ready(Ok(clerk.clone()))
         };
-        let singleton = Singleton::new(SINGLETON, node, factory)
-            .configure_actor(move |child| child.mailbox(mailbox.clone()));
+        let mut singleton = Singleton::new(SINGLETON, node, factory);
+        if let Some(Settings { mailbox, .. }) = site.plan.settings.clone() {
+            singleton = singleton.configure_actor(move |child| child.mailbox(mailbox.clone()));
+        }
         site.program.tree.start_child(singleton).await.unwrap();
         site
     }
@@ -275,12 +277,11 @@ impl Site {
             .child(database);
         for name in [BACK, FRONT] {
             let clerk = Clerk::new(self);
-            let child = Child::actor(name, move |_| ready(Ok(clerk.clone())));
-            workers = workers.child(
-                child
-                    .mailbox(self.plan.mailbox.clone())
-                    .drain(self.plan.drains),
-            );
+            let mut child = Child::actor(name, move |_| ready(Ok(clerk.clone())));
+            if let Some(settings) = self.plan.settings.clone() {
+                child = child.mailbox(settings.mailbox).drain(settings.drains);
+            }
+            workers = workers.child(child);
         }
         let tree = workers.start(self.program.node.system()).await.unwrap();
         self.workers.get_or_init(|| tree);

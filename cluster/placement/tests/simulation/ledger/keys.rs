@@ -116,9 +116,11 @@ pub(super) async fn host(site: Site, machine: usize, holders: Arc<Holders>, mut 
     };
 
     let mut rooms = Keyed::new(ROOMS, &site.program.node, factory);
-    rooms = rooms.mailbox(site.plan.mailbox.clone());
-    if random.one_in(2) {
-        rooms = rooms.idle_timeout(random.duration_below(SECOND));
+    if let Some(settings) = &site.plan.settings {
+        rooms = rooms.mailbox(settings.mailbox.clone());
+        if random.one_in(2) {
+            rooms = rooms.idle_timeout(random.duration_below(SECOND));
+        }
     }
     site.program.tree.start_child(rooms).await.unwrap();
 }

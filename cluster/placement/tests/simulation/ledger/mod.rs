@@ -38,10 +38,16 @@ const ENDING_TIME: Duration = Duration::from_secs(40);
 struct Plan {
     machines: usize,
     severity: Severity,
-    mailbox: Mailbox,
-    drains: bool,
+    /// `None` leaves the actors' mailboxes, drains and idle timeouts at their defaults.
+    settings: Option<Settings>,
     /// How long a tree still runs after its actors have stopped.
     cleanup: Duration,
+}
+
+#[derive(Clone, Debug)]
+struct Settings {
+    mailbox: Mailbox,
+    drains: bool,
 }
 
 impl Plan {
@@ -57,11 +63,14 @@ impl Plan {
         } else {
             overflows[random.below(overflows.len())]
         };
+        let settings = Settings {
+            mailbox: Mailbox::bounded([1, 4, 64][random.below(3)]).overflow(overflow),
+            drains: is_graceful || random.one_in(2),
+        };
         Self {
             machines,
             severity,
-            mailbox: Mailbox::bounded([1, 4, 64][random.below(3)]).overflow(overflow),
-            drains: is_graceful || random.one_in(2),
+            settings: (seed / 4).is_multiple_of(2).then_some(settings),
             cleanup: random.duration_below(SECOND / 2),
         }
     }

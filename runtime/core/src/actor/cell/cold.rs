@@ -28,12 +28,16 @@ use slab::Slab;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
-use super::{Core, command, stream_gate::StreamGate};
+use super::{
+    Core, command, finish,
+    lifecycle::{Input, Phase},
+    stream_gate::StreamGate,
+};
 use crate::actor::intake;
 use crate::{
     actor::{
         deadlock::RestartGroup,
-        host::{Life, Observer},
+        host::{Life, Observer, RecyclingStep},
         monitor::{MonitorEvent, Watcher},
         reference::AddressState,
         tasks::Tasks,
@@ -101,6 +105,8 @@ struct ColderState {
     /// It applies only while [`command::IN_RESTART_GROUP`] is set.
     restart_group: Option<RestartGroup>,
     own_messages: OwnMessages,
+    /// [`command::FINISH`] is set while it is here, or with the run loop.
+    finish: Option<Box<finish::Request>>,
 }
 
 /// The work that an actor has caused itself, over all incarnations.
@@ -255,7 +261,9 @@ impl Core {
 
     /// Returns how long the current stop waits for the actor's tasks, or `None` if it sets no limit.
     pub(super) fn time_for_tasks(&self) -> Option<std::time::Duration> {
-        if !self.is_in_plain_stop() {
+        // A supervisor's stop has its own deadline, and a drain waits without one.
+        let lifecycle = self.lifecycle();
+        if lifecycle.is_shutdown || !lifecycle.stops() {
             return None;
         }
         match self.observer() {
@@ -268,6 +276,12 @@ impl Core {
     pub(super) fn report_stopping(&self) {
         if let Some(observer) = self.observer() {
             observer.on_stopping();
+        }
+    }
+
+    pub(super) fn report_recycling(&self, step: RecyclingStep) {
+        if let Some(observer) = self.observer() {
+            observer.on_recycling(step);
         }
     }
 
@@ -315,6 +329,52 @@ impl Core {
         (incarnation == self.incarnation()).then_some(failure)
     }
 
+    /// Stores a request to finish in place of any earlier one. The caller must wake the run loop.
+    pub(super) fn put_finish(&self, request: finish::Request) {
+        let mut cold = self.make_cold();
+        let earlier = cold.colder().finish.replace(Box::new(request));
+        self.send_command(command::FINISH);
+
+        // Dropping a request wakes its host, so that happens outside the lock.
+        drop(cold);
+        drop(earlier);
+    }
+
+    /// Lends the request to finish to the run loop, which must call `return_finish`.
+    #[inline]
+    pub(super) fn take_finish(&self) -> Option<Box<finish::Request>> {
+        if self.commands() & command::FINISH == 0 {
+            return None;
+        }
+        self.make_cold().colder().finish.take()
+    }
+
+    /// Keeps a request that is still `open`, unless a later one has arrived.
+    pub(super) fn return_finish(&self, open: Option<Box<finish::Request>>) {
+        let mut cold = self.make_cold();
+        let finish = &mut cold.colder().finish;
+        if finish.is_none() {
+            *finish = open;
+        }
+        if finish.is_none() {
+            self.take_commands(command::FINISH);
+        }
+    }
+
+    /// Ends the requests to an incarnation that has exited, or has failed to start.
+    pub(super) fn note_exit(&self) {
+        self.no_longer_runs();
+
+        // An address without this state has no host, and therefore no further incarnation.
+        if self.is_marked(mark::MADE) {
+            self.apply(Input::Exit);
+            if self.take_finish().is_some() {
+                self.return_finish(None);
+            }
+            self.wake_restart_group();
+        }
+    }
+
     /// Records that the running handler got a message back because of this cycle.
     pub(crate) fn note_deadlock(&self, cycle: String) {
         let handled = self.handled();
@@ -342,15 +402,15 @@ impl Core {
     /// Returns whether the actor has exited, and starts again only after `group` has stopped.
     #[cold]
     pub(crate) fn awaits_restart_of(&self, group: RestartGroup) -> bool {
-        // A start that was requested earlier, or that completes a renewal, waits for nothing.
+        // A start that was requested earlier, or that completes a recycling, waits for nothing.
         self.restart_group() == Some(group)
             && matches!(
                 self.state(),
                 AddressState::Running | AddressState::Restarting
             )
             && self.commands() & command::START == 0
+            && self.lifecycle().phase != Phase::Replacing
             && self.has_exited()
-            && !self.is_recycled()
     }
 
     /// Wakes the members of its restart group that have waited for this address since its exit.
@@ -643,7 +703,7 @@ impl Core {
     }
 
     /// Requests a drain that waits for the intakes, and returns `false` if there are none.
-    pub(super) fn hold_drain(&self, commands: u32) -> bool {
+    pub(super) fn hold_drain(&self, drain: Input) -> bool {
         if !self.is_marked(mark::HAS_INTAKE) {
             return false;
         }
@@ -653,13 +713,12 @@ impl Core {
         if cold.colder().intakes.is_empty() {
             return false;
         }
-        let hold = if self.is_draining() { 0 } else { command::HELD };
-        if hold != 0 {
+        if !self.is_draining() {
             for signal in &cold.colder().intakes {
                 signal.has_released.store(false, Ordering::Relaxed);
             }
         }
-        self.send_command(commands | command::DRAIN | hold);
+        self.apply_held(drain);
         drop(cold);
 
         self.notify_intakes();

@@ -30,6 +30,7 @@ use crate::{
     base::id::ActorId,
     failure::exit::ExitReason,
     message::scope,
+    patterns::stash::TaskResults,
     system::{System, task_of},
 };
 
@@ -71,8 +72,8 @@ impl<M: Send + 'static> DetachedAddress<M> {
     pub fn exited(&self, reason: ExitReason) {
         let core = &self.cell.core;
         core.no_longer_runs();
-        core.set_last_exit(core.incarnation(), reason.clone());
-        self.cell.settle_stash(&reason);
+        core.set_last_exit(core.incarnation(), reason);
+        self.cell.settle_stash(TaskResults::Discard);
     }
 
     /// Returns a reference to the address.

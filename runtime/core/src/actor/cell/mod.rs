@@ -4,6 +4,8 @@
 //! |---|---|
 //! | `mod` | [`Cell`]: the mailbox and the [`Core`], as senders use them |
 //! | `command` | the control lane: commands as bits of one word |
+//! | `lifecycle` | the requests to stop, drain or recycle, as a pure state machine |
+//! | `finish`, `recycling` | when an actor has finished its work; the replacement of its instance |
 //! | `guarded` | polling user code, with kill checks, panic handling and the actor's scope |
 //! | `cold` | rarely used state: watchers, an observer, resources, a stash |
 //! | `address` | the task of an address, and the memory that an idle actor frees |
@@ -61,12 +63,14 @@ pub(crate) mod address;
 mod cold;
 pub(crate) mod command;
 pub(crate) mod detached;
+pub(crate) mod finish;
 pub(crate) mod guarded;
 mod handling;
 mod injected;
+pub(crate) mod lifecycle;
 mod park;
 pub(crate) mod poll_budget;
-mod renewal;
+mod recycling;
 mod run;
 mod serve;
 mod serve_guard;
@@ -474,22 +478,22 @@ impl<M> Cell<M> {
 
     /// Opens the mailbox for a new incarnation, unless a drain was requested before its first poll.
     fn open(&self) {
-        let drains = || self.core.commands() & command::DRAIN != 0;
-        if !drains() {
+        if !self.core.is_draining() {
             self.queue.reopen();
-            if drains() {
+            if self.core.is_draining() {
                 self.queue.close();
             }
         }
     }
 
-    /// Closes the mailbox and requests an exit after the queued messages have been handled.
-    pub(crate) fn drain(&self, commands: u32) {
-        if self.core.hold_drain(commands) {
+    /// Applies a request to drain, and closes the mailbox unless an intake holds it open. The caller
+    /// must wake the run loop.
+    pub(crate) fn drain(&self, request: lifecycle::Input) {
+        if self.core.hold_drain(request) {
             return;
         }
         self.queue.close();
-        self.core.send_command(commands | command::DRAIN);
+        self.core.apply(request);
         // An incarnation may have begun in between.
         self.queue.close();
     }

@@ -3,7 +3,8 @@
 //! [`run`] waits for a control request. START runs one incarnation to its exit and reports it, and
 //! RETIRE ends the address. An incarnation is created by its [`Starter`], and handles messages
 //! until a request, a failure, a panic or a kill ends it. Its exit is reported only after it has
-//! been cleaned up and dropped, so incarnations never overlap.
+//! been cleaned up and dropped, so incarnations never overlap. After [recycling](super::recycling),
+//! the next one follows without a report or a START.
 
 use std::{
     future::{Future, poll_fn},
@@ -14,10 +15,12 @@ use std::{
 use super::{
     Cell, Core,
     address::{Address, Phase},
+    finish::is_drained,
     guarded::{Ended, Guarded, probed},
     handling::Interrupted,
+    lifecycle::{self, Input},
     poll_budget::{POLL_TIME_MAX_US, micros_between, micros_now},
-    serve::{Instance, serve},
+    serve::{Instance, reason_of, serve},
     serve_guard::{Command, ServeGuard},
     starter::Starter,
 };
@@ -26,7 +29,7 @@ use crate::{
     actor::{
         Actor,
         context::{Context, Init},
-        host::Life,
+        host::{Life, RecyclingStep},
         reference::ActorRef,
         tasks::Tasks,
         watchdog::Watch,
@@ -37,6 +40,7 @@ use crate::{
         panics::{Owner, contain},
     },
     message::{scope, suspect::Suspect},
+    patterns::stash::TaskResults,
 };
 
 /// Serves an address until it ends or [rests](super::address), as its [`Phase`] then shows. After a
@@ -61,13 +65,17 @@ where
     'serving: {
         let mut serving = ServeGuard::begin(cell, watch);
         let mut restarts_since_us = None;
+
+        // If the phase is still `Running`, an earlier call has rested in the middle of an
+        // incarnation. That incarnation resumes without a START.
+        let mut entry = match phase {
+            Phase::Running => Entry::Resume,
+            Phase::Between | Phase::Over => Entry::Start,
+        };
         'lives: loop {
-            // If the phase is still `Running`, an earlier call has rested in the middle of an
-            // incarnation. That incarnation resumes without a START.
-            let has_rested = *phase == Phase::Running;
-            if has_rested {
+            if entry == Entry::Resume {
                 serving.unpark();
-            } else {
+            } else if entry == Entry::Start {
                 // This never suspends. `poll_fn` only provides the waker.
                 match poll_fn(|cx| Poll::Ready(serving.next_command(cx.waker()))).await {
                     Some(Command::Start) => {}
@@ -83,8 +91,13 @@ where
             }
 
             *phase = Phase::Running;
-            let life = match incarnation(&mut serving, actor, starter, has_rested).await {
+            let life = match incarnation(&mut serving, actor, starter, entry).await {
                 Outcome::Ended(life) => life,
+                Outcome::Replaced => {
+                    serving.discard_stale();
+                    entry = Entry::Replace;
+                    continue;
+                }
                 Outcome::Rests => break 'serving,
                 // The watchdog has given the address to another run loop, so this one must not end
                 // it.
@@ -95,6 +108,8 @@ where
                 }
             };
             *phase = Phase::Between;
+            entry = Entry::Start;
+            cell.core.note_exit();
             if !cell.queue.is_empty() {
                 serving.discard_stale();
             }
@@ -138,9 +153,20 @@ fn release_factory(core: &Core, release: &mut dyn FnMut()) {
     }
 }
 
+/// The reason why `incarnation` is called.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Entry {
+    Start,
+    /// The last instance has been recycled.
+    Replace,
+    Resume,
+}
+
 /// The reason why `incarnation` returned.
 enum Outcome {
     Ended(Life),
+    /// The instance has been dropped for recycling.
+    Replaced,
     Rests,
     /// The watchdog has given the address to another run loop.
     GivenUp,
@@ -156,7 +182,7 @@ fn incarnation<'t, A, S, W>(
     serving: &'t mut ServeGuard<'_, A::Msg, W>,
     slot: &'t mut Option<A>,
     starter: &'t mut S,
-    has_rested: bool,
+    entry: Entry,
 ) -> impl Future<Output = Outcome> + Send + 't
 where
     A: Actor,
@@ -166,9 +192,13 @@ where
     async move {
         let cell = serving.cell;
         let shared = serving.shared;
-        if !has_rested {
-            cell.core.begin_incarnation();
-            cell.open();
+        match entry {
+            Entry::Start => {
+                cell.core.begin_incarnation();
+                cell.open();
+            }
+            Entry::Replace => begin_successor(&cell.core),
+            Entry::Resume => {}
         }
 
         // The factory is guarded like a handler, because it can panic or be killed too.
@@ -190,7 +220,7 @@ where
 
         let cx = Context::new(shared.clone());
         let mut instance = Instance { actor, cx };
-        if !has_rested {
+        if entry != Entry::Resume {
             let Instance { actor, cx } = &mut instance;
             let started = Guarded::new(cell, async { actor.started(cx).await }).await;
             if let Err(reason) = started.into_result(failed::<A>) {
@@ -217,8 +247,12 @@ where
                 instance.cx.message = None;
                 reason
             }
-            Ended::Returned(Err(Interrupted::Failed(error))) => {
-                cell.core.explain(failed::<A>(error))
+            Ended::Returned(Err(Interrupted::Failed {
+                error,
+                has_dropped_reply,
+            })) => {
+                let may_keep_asker = instance.cx.is_request && !has_dropped_reply;
+                handler_failed(&cell.core, failed::<A>(error), may_keep_asker)
             }
             // `Handling` began the interruption, and the guard has settled the dropped replies as a
             // crash. The interruption ends here, so that it does not apply to `stopped`.
@@ -247,7 +281,7 @@ where
 
         let has_finished_work = reason.is_orderly();
         if !has_finished_work {
-            cell.core.send_command(super::command::FAILED);
+            cell.core.apply(Input::Fail);
         }
         cell.core.report_stopping();
 
@@ -280,12 +314,48 @@ where
             Ended::Panicked(panic) => reason = ExitReason::Panicked(panic),
         }
 
+        // A request that has arrived during the cleanup of a recycling makes that an ordinary exit.
+        // Only a drain that has work left needs the new instance.
+        let lifecycle = cell.core.lifecycle();
+        if lifecycle.phase == lifecycle::Phase::Replacing {
+            let ends = lifecycle.stops() || (is_drained(cell) && !cell.has_stashed());
+            if !reason.is_orderly() {
+                return exited(instance.cx, slot, reason);
+            } else if !ends {
+                return replaced(instance.cx, slot);
+            }
+            reason = reason_of(cell.core.lifecycle());
+        }
+
         // A cleanup that fails does not repeat the drain, or the restarts would never end.
-        if has_finished_work {
-            cell.core.complete_drain();
+        if has_finished_work && lifecycle.drains() {
+            cell.core.apply(Input::Fulfill);
         }
         exited(instance.cx, slot, reason)
     }
+}
+
+/// Drops an instance that is recycled. Its successor inherits the results of its tasks.
+#[cold]
+fn replaced<A: Actor>(cx: Context<A>, kept: &mut Option<A>) -> Outcome {
+    let core = &cx.cell.core;
+    let reason = drop_actor(core, kept.take(), ExitReason::Shutdown);
+    if !reason.is_orderly() {
+        return exited(cx, kept, reason);
+    }
+
+    core.set_last_exit(core.incarnation(), reason);
+    cx.cell.settle_stash(TaskResults::Keep);
+    Outcome::Replaced
+}
+
+#[cold]
+fn begin_successor(core: &Core) {
+    let restart_follows = true;
+    core.tell_down(restart_follows);
+    core.begin_incarnation();
+    core.apply(Input::Replaced);
+    core.report_recycling(RecyclingStep::Replaced);
 }
 
 /// Returns the instance that a starter created, or the event to report if there is none.
@@ -350,11 +420,7 @@ fn given_up<A: Actor>(cell: &Cell<A::Msg>, kept: &mut Option<A>) -> Outcome {
 /// Drops the instance and returns its exit.
 fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason) -> Outcome {
     let core = &cx.cell.core;
-
-    // Routers recognize a recycled actor by its last exit, so it runs until that is recorded.
-    if !(reason.is_orderly() && core.is_renewed()) {
-        core.no_longer_runs();
-    }
+    core.no_longer_runs();
 
     // If the handler has returned, the receipt is already settled and this has no effect.
     if let Some(context) = &cx.message {
@@ -368,9 +434,7 @@ fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason
     let reason = drop_actor(core, kept.take(), reason);
     let incarnation = core.incarnation();
     core.set_last_exit(incarnation, reason.clone());
-    core.no_longer_runs();
-    cx.cell.settle_stash(&reason);
-    core.complete_shutdown();
+    cx.cell.settle_stash(TaskResults::Discard);
     Outcome::Ended(Life::Exited {
         incarnation,
         reason,
@@ -389,6 +453,18 @@ pub(super) fn drop_actor<A>(core: &Core, actor: A, reason: ExitReason) -> ExitRe
             reason
         }
     }
+}
+
+/// Returns the exit reason for the error of a handler. If `may_keep_asker`, the reply of its request
+/// may be in that error, which is kept for long.
+#[cold]
+fn handler_failed(core: &Core, reason: ExitReason, may_keep_asker: bool) -> ExitReason {
+    core.explain(match reason {
+        ExitReason::Failed(failure) if may_keep_asker => {
+            ExitReason::Failed(failure.without_reply())
+        }
+        reason => reason,
+    })
 }
 
 fn failed<A: Actor>(error: A::Error) -> ExitReason {

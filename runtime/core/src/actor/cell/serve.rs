@@ -6,12 +6,13 @@
 use std::{future::Future, sync::Arc};
 
 use super::{
-    Cell, Core, command,
+    Cell, Core, command, finish,
     handling::{Handling, Interrupted},
     injected,
+    lifecycle::{self, Lifecycle, Phase},
     park::{Parked, Suspend},
     poll_budget::{PollBudget, YieldNow},
-    renewal,
+    recycling,
     serve_guard::ServeGuard,
 };
 use crate::{
@@ -76,7 +77,7 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                 Next::Pause => {
                     serving.cell.core.end_handling();
                     serving.consumer.publish();
-                    Box::pin(renewal::pause(&serving.cell.core)).await;
+                    Box::pin(recycling::pause(&serving.cell.core)).await;
                     budget = budget.next();
                     continue;
                 }
@@ -152,7 +153,7 @@ enum Next {
     Inject,
     /// Do nothing, because a message was discarded instead of handled.
     PassOver,
-    /// Wait for the tasks before a renewal.
+    /// Wait for the tasks before the instance is replaced.
     Pause,
     /// Yield without taking another message. The guard executes the kill at the next poll.
     AwaitKill,
@@ -170,16 +171,10 @@ fn take_next<A: Actor, W: Watch>(
 ) -> Next {
     let cell = serving.cell;
     let commands = cell.core.commands();
-    // `DRAIN` is not in this mask, because it only matters once the queue is empty.
-    const RARE: u32 = command::STOP
-        | command::SHUTDOWN
-        | command::KILL
-        | command::REPLAY
-        | command::FAIL
-        | command::INJECT
-        | command::RENEW;
+    const RARE: u32 =
+        lifecycle::WANT_BITS | command::KILL | command::REPLAY | command::FAIL | command::INJECT;
     if commands & RARE != 0
-        && let Some(next) = next_by_command(cell, commands)
+        && let Some(next) = next_by_command(serving.shared, commands)
     {
         return next;
     }
@@ -206,7 +201,6 @@ fn take_next<A: Actor, W: Watch>(
         Ok(is_plain_ask)
     });
 
-    // A drain ends only here, once the queue and the unstashed messages are both exhausted.
     match inspected {
         Some(Ok(is_plain_ask)) => {
             // Asks tend to arrive in batches.
@@ -216,28 +210,29 @@ fn take_next<A: Actor, W: Watch>(
             Next::Handle
         }
         Some(Err(reason)) => serving.pass_over(reason),
-        // `next_by_command` gave the mailbox a turn before the replayed messages, but none is
-        // ready.
-        None if commands & command::REPLAY != 0 => Next::Replay,
-        None if commands & command::DRAIN != 0 && is_drained(cell) => Next::End,
-        None => Next::Park,
+        None if commands == 0 => Next::Park,
+        None => next_without_message(serving.shared, commands),
     }
 }
 
-/// Returns whether the queue is empty, and no intake, stream or running task can add to it.
+/// Returns the action of an actor whose queue has no message ready.
 #[cold]
-fn is_drained<M>(cell: &Cell<M>) -> bool {
-    // `REPLAY` is read last, because a task delivers its result just before it stops counting.
-    !cell.core.is_drain_held()
-        && cell.queue.is_empty()
-        && cell.core.drain_streams()
-        && cell.core.running_tasks().is_none()
-        && cell.core.commands() & command::REPLAY == 0
+fn next_without_message<M: Send + 'static>(cell: &Arc<Cell<M>>, commands: u32) -> Next {
+    // `next_by_command` may have given the mailbox a turn before the replayed messages.
+    if commands & command::REPLAY != 0 {
+        return Next::Replay;
+    }
+    let may_finish = commands & (lifecycle::WANT_BITS | command::FINISH) != 0;
+    if may_finish && finish::ends_loop(cell.clone()) {
+        Next::End
+    } else {
+        Next::Park
+    }
 }
 
 /// Returns the action that the control requests demand, or `None` to continue with the queue.
 #[cold]
-fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<Next> {
+fn next_by_command<M: Send + 'static>(cell: &Arc<Cell<M>>, commands: u32) -> Option<Next> {
     let core = &cell.core;
     if commands & command::KILL != 0 {
         return Some(Next::AwaitKill);
@@ -248,16 +243,15 @@ fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<N
         }
         core.take_commands(command::FAIL); // meant for an earlier incarnation
     }
-    let renews = commands & (command::RENEW | command::DRAIN) == command::RENEW;
-    let drains_first = commands & (command::DRAIN | command::OVERTAKES) == command::DRAIN;
-    if commands & (command::STOP | command::SHUTDOWN) != 0 && !drains_first {
+    let lifecycle = Lifecycle::from_bits(commands);
+    if lifecycle.stops() {
         return Some(Next::End);
     }
-    if renews {
-        match renewal::next_step(core) {
-            renewal::Step::Exit => return Some(Next::End),
-            renewal::Step::Pause => return Some(Next::Pause),
-            renewal::Step::Serve => {}
+    if lifecycle.recycles() {
+        match recycling::next_step(core) {
+            recycling::Step::End => return Some(Next::End),
+            recycling::Step::Pause => return Some(Next::Pause),
+            recycling::Step::Serve => {}
         }
     }
 
@@ -266,13 +260,7 @@ fn next_by_command<M: Send + 'static>(cell: &Cell<M>, commands: u32) -> Option<N
     } else if commands & command::INJECT != 0 {
         // Decide here, so that a message that arrives now cannot bypass the injector.
         Some(if cell.queue.is_empty() {
-            if commands & command::REPLAY != 0 {
-                Next::Replay
-            } else if commands & command::DRAIN != 0 && is_drained(cell) {
-                Next::End
-            } else {
-                Next::Park
-            }
+            next_without_message(cell, commands)
         } else {
             Next::Inject
         })
@@ -375,21 +363,28 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     /// Returns the exit reason if a stop is the only pending request.
     #[inline]
     pub(super) fn plain_stop(&self) -> Option<ExitReason> {
-        match self.cell.core.commands() & !command::OVERTAKES {
-            command::STOP => Some(ExitReason::Normal),
-            command::SHUTDOWN => Some(ExitReason::Shutdown),
-            _ => None,
-        }
+        let commands = self.cell.core.commands();
+        let lifecycle = Lifecycle::from_bits(commands);
+        (commands & !lifecycle::BITS == 0 && lifecycle.stops()).then(|| reason_of(lifecycle))
     }
 
     fn requested_exit(&self) -> ExitReason {
-        if let Some(failure) = self.cell.core.take_failure() {
-            ExitReason::Failed(failure)
-        } else if self.cell.core.commands() & (command::SHUTDOWN | command::RENEWED) != 0 {
-            ExitReason::Shutdown
-        } else {
-            ExitReason::Normal
+        let lifecycle = self.cell.core.lifecycle();
+        match self.cell.core.take_failure() {
+            Some(failure) => ExitReason::Failed(failure),
+            None if lifecycle.phase == Phase::Replacing => ExitReason::Shutdown,
+            None => reason_of(lifecycle),
         }
+    }
+}
+
+/// Returns the reason of a requested exit.
+#[inline]
+pub(super) fn reason_of(lifecycle: Lifecycle) -> ExitReason {
+    if lifecycle.is_shutdown {
+        ExitReason::Shutdown
+    } else {
+        ExitReason::Normal
     }
 }
 

@@ -192,9 +192,6 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
     pub(super) fn report_start(&self) {
         let core = &self.cell.core;
         core.set_state(AddressState::Running);
-        if core.is_renewed() {
-            core.take_commands(command::RENEWED);
-        }
         core.notify_intakes();
         core.report_at_rest(Life::Started {
             incarnation: core.incarnation(),

@@ -1,4 +1,4 @@
-//! [`StreamGate`], with which a [renewal](super::renewal) or a drain stops the reading of attached
+//! [`StreamGate`], with which [recycling](super::recycling) or a drain stops the reading of attached
 //! streams, and waits for the items that have been read.
 
 use std::sync::{Arc, Mutex};

@@ -19,6 +19,7 @@ use crate::{
     },
     failure::exit::ExitReason,
     message::suspect::Suspect,
+    patterns::stash::TaskResults,
 };
 
 /// The run loops own this value, so the factory's captures are dropped where the address ends and
@@ -111,9 +112,9 @@ where
         let cleanup = core.tasks().enter();
         core.set_last_exit(incarnation, ExitReason::Hung);
         core.forget_tasks();
-        self.cell.settle_stash(&ExitReason::Hung);
+        self.cell.settle_stash(TaskResults::Discard);
         drop(cleanup);
-        core.complete_shutdown();
+        core.note_exit();
 
         let runtime = self.runtime.clone();
         let cell = self.cell.clone();

@@ -276,7 +276,7 @@ struct Running<M: Send + 'static> {
 impl<M: Send + 'static> Drop for Running<M> {
     fn drop(&mut self) {
         drop(self.entered.take());
-        if self.cell.core.is_draining() || self.cell.core.is_renewing() {
+        if self.cell.core.awaits_tasks() {
             self.cell.queue.signal().wake();
         }
     }

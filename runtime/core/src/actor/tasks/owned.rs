@@ -108,7 +108,7 @@ impl Reservation for OwnedTask {
         self.is_cancelled.load(Ordering::Acquire)
     }
 
-    fn outlasts_renewal(&self) -> bool {
+    fn outlasts_recycling(&self) -> bool {
         !self.is_cancelled.load(Ordering::Acquire)
     }
 

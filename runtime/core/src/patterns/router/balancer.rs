@@ -48,15 +48,10 @@ pub trait Routes: Send + Sync {
 }
 
 /// The targets that a router uses. It moves to the next tier only if no target is in the one before.
-///
-/// A message that is meant for particular targets starts at [`Recycled`](Self::Recycled), because
-/// no other target can replace them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tier {
     /// The targets that are available and not ejected.
     Eligible,
-    /// Also those that are being recycled.
-    Recycled,
     /// Also those that are ejected for their failures.
     Failing,
     /// Also those that wait for a restart after a failure. It is only for a single message that no
@@ -76,30 +71,21 @@ impl Tier {
         Self::first(|tier| others().any(|target| tier.admits(target)))
     }
 
-    /// Returns this tier, widened to include the targets that are being recycled.
-    pub(super) fn with_recycled(self) -> Self {
-        match self {
-            Self::Eligible | Self::Recycled => Self::Recycled,
-            Self::Failing | Self::Restarting => self,
-        }
-    }
-
     fn first(has_target: impl Fn(&Self) -> bool) -> Self {
-        let first = [Self::Eligible, Self::Recycled]
-            .into_iter()
-            .find(has_target);
-        first.unwrap_or(Self::Failing)
+        if has_target(&Self::Eligible) {
+            Self::Eligible
+        } else {
+            Self::Failing
+        }
     }
 
     #[inline]
     pub(super) fn admits<T: Target>(self, target: &T) -> bool {
-        // A recycling can begin or end between two reads, so availability is read on both sides.
-        let takes_messages = target.is_available()
-            || (self != Self::Eligible && (target.is_recycled() || target.is_available()))
-            || (self == Self::Restarting && target.has_open_mailbox());
+        let takes_messages =
+            target.is_available() || (self == Self::Restarting && target.has_open_mailbox());
         takes_messages
             && match self {
-                Self::Eligible | Self::Recycled => !target.measured().is_ejected(),
+                Self::Eligible => !target.measured().is_ejected(),
                 Self::Failing | Self::Restarting => !target.measured().is_ejected_by_hand(),
             }
     }
@@ -223,12 +209,7 @@ impl Balancer {
         let mut candidates = TargetCandidates {
             targets,
             is_excepted,
-            // A recycled target has the earlier messages of its keys, so it keeps those keys.
-            tier: if key.is_some() {
-                Tier::Recycled
-            } else {
-                Tier::Eligible
-            },
+            tier: Tier::Eligible,
             near_alone: self.stays_near && key.is_none(),
             decay: self.decay(),
             now: OnceCell::new(),

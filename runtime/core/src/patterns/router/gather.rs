@@ -195,7 +195,7 @@ where
         let mut gathered = Gathered::default();
         let question = &self.question;
         let mut asked = Vec::new();
-        let tier = Tier::for_ask(&targets).with_recycled();
+        let tier = Tier::for_ask(&targets);
         for target in targets.iter() {
             if tier.admits(target) && !target.is_current() {
                 let asking = ask_target(self.router, target, self.terms.clone(), question);

@@ -77,9 +77,8 @@ pub use self::{
 /// worker that is restarting, stopped, about to end or ejected gets nothing until it is back. If
 /// none is left, a tell or an ask waits for a worker that is restarting, and otherwise fails.
 ///
-/// A worker that has not finished its first start is used, and its messages wait. A worker that is
-/// being recycled still gets the messages of its keys, broadcasts and gathers, which wait for its
-/// next incarnation.
+/// A worker that has not finished its first start is used, and its messages wait. So is a
+/// worker that is being recycled.
 ///
 /// ```
 /// use treewarden_runtime::{Actor, Context, Failure, Reply, Router, Routing, System};
@@ -326,8 +325,7 @@ impl<M: Send + 'static> Router<M> {
     }
 
     /// Sends `message` to the worker that `key` belongs to, and waits if that worker is full. While
-    /// that worker is not eligible, the key belongs to another one, unless the worker is only being
-    /// recycled.
+    /// that worker is not eligible, the key belongs to another one.
     ///
     /// The messages of a key stay in order if each tell is awaited before the next. Concurrent tells,
     /// as in `join_all`, have no order.
@@ -374,7 +372,7 @@ impl<M: Send + 'static> Router<M> {
     }
 
     /// Asks the worker that owns `key`. While that worker is ineligible, another worker owns the
-    /// key, unless the worker is only being recycled.
+    /// key.
     pub fn ask_by<K, T, F>(&self, key: &K, question: F) -> RoutedAsk<'_, M, T, F>
     where
         K: Hash + ?Sized,
@@ -384,7 +382,7 @@ impl<M: Send + 'static> Router<M> {
         RoutedAsk::new(self, Some(hash_of(key)), question)
     }
 
-    /// Sends a clone of `message` to every worker that is eligible or being recycled, and returns
+    /// Sends a clone of `message` to every eligible worker, and returns
     /// how many accepted it. The router waits for all full workers concurrently, so none delays
     /// another. So it takes as long as the slowest of them, or until that one stops; a timeout
     /// around it is safe. With more than 4096 workers, the future yields to other tasks in between.
@@ -397,7 +395,7 @@ impl<M: Send + 'static> Router<M> {
         broadcast(self, message).await
     }
 
-    /// Asks every worker that is eligible or being recycled, each with a message that `question`
+    /// Asks every eligible worker, each with a message that `question`
     /// makes. See [`Gather`].
     ///
     /// ```

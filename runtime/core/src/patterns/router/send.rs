@@ -284,7 +284,7 @@ where
     answer.map_err(|error| R::ask_error(Some(error)))
 }
 
-/// Sends a clone of `message` to every target that is eligible or being recycled, and waits
+/// Sends a clone of `message` to every target that is eligible, and waits
 /// concurrently for those that are full.
 pub async fn broadcast<R>(router: &R, message: MessageOf<R>) -> Broadcast
 where
@@ -296,7 +296,7 @@ where
     let mut full = Vec::new();
     let mut pass = Pass {
         unvisited: targets.iter(),
-        tier: Tier::of(&targets).with_recycled(),
+        tier: Tier::of(&targets),
         message,
     };
     coop::cooperate(1).await;

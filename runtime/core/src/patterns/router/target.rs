@@ -44,11 +44,6 @@ pub trait Target: Send + Sync + 'static {
     /// Returns whether the target accepts messages, as far as is known locally. The router handles
     /// ejections separately.
     fn is_available(&self) -> bool;
-    /// Returns whether the target is unavailable only for a planned restart, which keeps its
-    /// messages.
-    fn is_recycled(&self) -> bool {
-        false
-    }
     /// Returns whether a message would wait for the target, even if it is not available now.
     fn has_open_mailbox(&self) -> bool {
         false

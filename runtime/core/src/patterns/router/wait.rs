@@ -62,7 +62,7 @@ impl<'a, R: Routes> Wait<'a, R> {
             // The ordinary wait at a running target needs no timer.
             while target.is_available() && exits.next().await.is_some() {}
 
-            // The router selects a recycled target again if no other one is eligible.
+            // The router selects a failing target again if no other one is eligible.
             let targets = self.router.targets();
             if !Tier::of(&targets).admits(target) && self.has_substitute(target, &targets) {
                 return;

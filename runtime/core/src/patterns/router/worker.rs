@@ -92,10 +92,6 @@ impl<M: Send + 'static> Target for Worker<M> {
         serves && !cell.queue.is_closed() && !cell.core.is_ending()
     }
 
-    fn is_recycled(&self) -> bool {
-        self.reference.is_recycled()
-    }
-
     fn has_open_mailbox(&self) -> bool {
         // An unsupervised actor that is ending would never handle the message.
         let cell = &self.reference.cell;

@@ -257,7 +257,7 @@ impl<M: Send + 'static, T: Send + 'static> Pull<T> for ActorPull<M, T> {
     fn is_paused(&self) -> bool {
         self.owner
             .upgrade()
-            .is_some_and(|owner| owner.core.is_renewing() && !owner.core.is_renewal_deferred())
+            .is_some_and(|owner| owner.core.pauses_for_recycling())
     }
 }
 
@@ -267,7 +267,7 @@ impl<M: Send + 'static, T: Send + 'static> Reservation for ActorPull<M, T> {
     }
 
     // The item returns to the queue when the incarnation ends.
-    fn outlasts_renewal(&self) -> bool {
+    fn outlasts_recycling(&self) -> bool {
         false
     }
 

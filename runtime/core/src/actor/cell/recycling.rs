@@ -1,8 +1,11 @@
-//! How an actor with running tasks or streams ends for a planned restart.
+//! Recycling: the run loop replaces the instance of a healthy actor.
+//!
+//! That is no exit. The address stays running, as during one long handler, so routers and
+//! supervisors need no state for it. Only monitors see the end of the old instance.
 //!
 //! The actor first pauses, because new messages could start new tasks without end. A task may
-//! however run for long, or need a reply from this actor. After [`PAUSE_MAX`], the renewal is
-//! therefore *deferred*: the actor handles messages again, and exits as soon as no task runs.
+//! however run for long, or need a reply from this actor. After [`PAUSE_MAX`], the recycling is
+//! therefore *deferred*: the actor handles messages again, until no task runs.
 //!
 //! Once no task runs, the actor holds its streams, and handles messages until no item of theirs is
 //! left. The next incarnation must not get those items, because it may read its source again from
@@ -12,17 +15,22 @@ use std::{future::poll_fn, task::Poll, time::Duration};
 
 use tokio::time::timeout;
 
-use super::{Core, command};
+use super::{
+    Core,
+    lifecycle::{Input, Phase, Want},
+};
+use crate::actor::host::RecyclingStep;
 
-/// The longest time for which a renewal keeps an actor from handling messages.
+/// The longest time for which recycling keeps an actor from handling messages.
 const PAUSE_MAX: Duration = Duration::from_secs(3);
 
-/// The next action of an actor that has been asked to renew.
+/// The next action of an actor that has been asked to recycle.
 pub(super) enum Step {
     /// Handle a message as usual.
     Serve,
     Pause,
-    Exit,
+    /// Leave the message loop.
+    End,
 }
 
 pub(super) fn next_step(core: &Core) -> Step {
@@ -32,34 +40,34 @@ pub(super) fn next_step(core: &Core) -> Step {
             return Step::Serve;
         }
 
-        // The flag is set here, because a drain that arrives from now on has not been performed.
-        core.send_command(command::RENEWED);
-        return Step::Exit;
+        // Another request may have overtaken this one. Only a drain needs the message loop then.
+        let lifecycle = core.apply(Input::Replace);
+        let ends = lifecycle.phase == Phase::Replacing || lifecycle.stops();
+        return if ends { Step::End } else { Step::Serve };
     }
 
     match gate.filter(|gate| gate.is_held()) {
         Some(held) if held.has_unhandled() => Step::Serve,
-        // Even a deferred renewal pauses, because the pause limits how long the streams stay held.
+        // Even a deferred recycling pauses, because the pause limits how long the streams stay held.
         Some(_) => Step::Pause,
-        None if core.is_renewal_deferred() => Step::Serve,
+        None if core.lifecycle().want == Want::RecycleLater => Step::Serve,
         None => Step::Pause,
     }
 }
 
-/// Waits until no task runs, another request ends the actor, or the renewal is deferred.
+/// Waits until no task runs, another request ends the actor, or the recycling is deferred.
 pub(super) async fn pause(core: &Core) {
-    const ENDS: u32 = command::STOP | command::SHUTDOWN | command::DRAIN;
-
     // Each request and the end of each task wake the run loop, so this registers no waker.
     let is_over = poll_fn(|_| {
-        if core.commands() & ENDS != 0 || core.is_to_fail() || core.running_tasks().is_none() {
+        if !core.lifecycle().recycles() || core.is_to_fail() || core.running_tasks().is_none() {
             Poll::Ready(())
         } else {
             Poll::Pending
         }
     });
     if timeout(PAUSE_MAX, is_over).await.is_err() {
-        core.send_command(command::DEFERRED);
+        core.apply(Input::Ask(Want::RecycleLater));
+        core.report_recycling(RecyclingStep::Deferred);
         if let Some(gate) = core.stream_gate() {
             gate.reopen();
         }
