@@ -227,8 +227,8 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
     let is_self = |ty: &Type| matches!(bare(ty), Type::Path(it) if it.path.is_ident("Self") || it.path.is_ident(&item.ident));
     let converted = arguments.from.iter().filter(|other| !is_self(&other.ty));
     let converted_versions = converted.clone().map(|other| other.version);
-    // `drops` lists the stored fields that are ignored on purpose. Decoding logs a warning for any
-    // other field that the type does not have.
+    // `drops` lists the stored fields that are ignored on purpose. Any other field that the type
+    // does not have is logged, and kept for the next write.
     let drops = &arguments.drops;
     let input = quote!(bytes, #name, &[#(#drops),*]);
     // Fields that serde skips exist only in memory, so a decoded copy lacks their values.
@@ -236,7 +236,10 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
     let conversion_arms = converted.map(|OtherVersion { version, ty, .. }| {
         let convert = quote_spanned!(ty.span()=> <Self as ::core::convert::TryFrom<#ty>>::try_from);
         let decode = quote!(#actor::cbor::internal::decode_former::<#ty>);
-        quote!(#version => #result::Ok(#convert(#decode(#input)?)?),)
+        quote!(#version => {
+            let (former, unknown) = #decode(#input)?;
+            #result::Ok((#convert(former)?, unknown))
+        })
     });
     let versions = arguments.from.iter().map(|other| other.version);
     let ident = &item.ident;
@@ -262,10 +265,18 @@ fn implement(item: &DeriveInput, arguments: &Arguments) -> TokenStream {
             }
 
             fn decode(name: &str, version: u32, bytes: &[u8]) -> #result<Self, #actor::CodecError> {
+                #result::Ok(<Self as #actor::Stored>::decode_keeping(name, version, bytes)?.0)
+            }
+
+            fn decode_keeping(
+                name: &str,
+                version: u32,
+                bytes: &[u8],
+            ) -> #result<(Self, ::core::option::Option<#actor::UnknownFields>), #actor::CodecError> {
                 #actor::cbor::check_format((name, version), #name, &[#(#versions,)* #current])?;
                 match version {
                     #(#conversion_arms)*
-                    _ => #actor::cbor::decode_checked::<#ident #params>(#input),
+                    _ => #actor::cbor::internal::decode_keeping::<#ident #params>(#input),
                 }
             }
 

@@ -113,4 +113,6 @@ pub use self::persistent::Persistent;
 pub use self::recovery::RecoveryError;
 pub use self::snapshots::Snapshots;
 pub use self::state_stored::{StateEffects, StateStored, Whole};
+#[doc(hidden)]
+pub use self::stored::UnknownFields;
 pub use self::stored::{CodecError, Stored};

@@ -17,7 +17,7 @@ use super::host::Host;
 use super::recovery;
 use super::rejection::Rejection;
 use super::snapshots::SinceSnapshot;
-use super::stored::{CodecError, Stored};
+use super::stored::{CodecError, Stored, UnknownFields};
 use crate::abbreviated::Abbreviated;
 use crate::common::transaction::Series;
 use crate::{Expected, Journal, NewEvent, Store, Transaction};
@@ -41,6 +41,9 @@ pub struct Persistent<A: EventSourced> {
     /// An entity has this only while it has writes or effects in progress.
     pipeline: Option<Pipeline>,
     since_snapshot: SinceSnapshot,
+    /// The stored fields that `state` lacks, and that a write could erase. A whole state is written
+    /// with them. A snapshot cannot keep them up to date, so none is saved.
+    unknown: Option<Box<UnknownFields>>,
     options: Arc<PersistentOptions<A>>,
 }
 
@@ -70,6 +73,7 @@ impl<A: EventSourced> Persistent<A> {
             applied_bytes: 0,
             pipeline: None,
             since_snapshot: SinceSnapshot::new(0, 0),
+            unknown: None,
             options,
         }
     }
@@ -160,7 +164,8 @@ impl<A: EventSourced> Persistent<A> {
             self.state = A::State::default();
             self.last = 0;
             self.applied_bytes = 0;
-        } else if !self.options.is_whole {
+            self.unknown = None;
+        } else if !self.options.is_whole && self.unknown.is_none() {
             // A snapshot would replace a stored state, and make its journal an event-sourced one.
             let snapshots = &self.options.snapshots;
             let snapshot = self.since_snapshot.count_events(
@@ -266,9 +271,14 @@ impl<A: EventSourced> Persistent<A> {
         transaction = match encoded.last() {
             None => transaction,
             // Each event is a whole state, so only the last one is stored.
-            Some(&state) if self.options.is_whole => {
-                transaction.put(&self.journal, expected, state)
-            }
+            Some(&state) if self.options.is_whole => match &self.unknown {
+                Some(unknown) if !wanted.deletes => {
+                    let payload = unknown.add_to(state.payload)?;
+                    let state = NewEvent::new(state.name, state.version, &payload);
+                    transaction.put(&self.journal, expected, state)
+                }
+                _ => transaction.put(&self.journal, expected, state),
+            },
             Some(_) => transaction.append(&self.journal, expected, &encoded),
         };
         if self.deletes(wanted) {
@@ -336,6 +346,16 @@ impl<A: EventSourced> Persistent<A> {
         self.since_snapshot = SinceSnapshot::new(recovered.replayed, recovered.replayed_bytes);
         self.state = recovered.state;
         self.last = recovered.last;
+
+        // While a journal has all its events, another release can compute its fields again.
+        if let Some(unknown) = recovered.unknown
+            && (self.options.is_whole
+                || self.options.snapshots.deletes_events()
+                || self.journal.first_sequence() > 1)
+        {
+            self.unknown = Some(Box::new(unknown));
+        }
+
         let mut effects = Effects::new(host, self.journal.store());
         let recovered = self.actor.recovered(&self.state, &mut effects).await;
         recovered.map_err(Into::into)?;

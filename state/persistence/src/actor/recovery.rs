@@ -17,7 +17,7 @@ use super::claim::Claim;
 use super::event_sourced::EventSourced;
 use super::host::Host;
 use super::model::Model;
-use super::stored::{CodecError, Stored};
+use super::stored::{CodecError, Stored, UnknownFields};
 use crate::abbreviated::Abbreviated;
 use crate::{AppendError, Event, Journal, ReadError};
 
@@ -97,6 +97,8 @@ pub(super) struct Recovered<S> {
     pub(super) replayed_bytes: usize,
     /// The size of the payloads that were read.
     pub(super) bytes: usize,
+    /// The fields that were ignored in the stored state, or in the snapshot or one of the events.
+    pub(super) unknown: Option<UnknownFields>,
 }
 
 /// Reads a journal, from the newest snapshot on.
@@ -205,7 +207,11 @@ async fn read_events<A: EventSourced>(
                 "a snapshot lacks a field and its events cannot be replayed; the field starts from \
                  its default"
             ),
-            replayed => return replayed,
+            replayed => {
+                let mut replayed = replayed?;
+                replayed.unknown = replayed.unknown.or(snapshot.unknown);
+                return Ok(replayed);
+            }
         }
     }
     replay(journal, snapshot, cx).await
@@ -223,6 +229,7 @@ async fn replay<A: EventSourced>(
     let mut state = from.state;
     let mut last = from.last;
     let mut bytes = from.bytes;
+    let mut unknown = from.unknown;
 
     let mut replay = journal.replay(last + 1..);
     let mut progress = Progress::new(journal);
@@ -234,7 +241,9 @@ async fn replay<A: EventSourced>(
         };
 
         for event in events.iter() {
-            apply::<A>(&mut state, &event).map_err(|cause| unreadable(journal, &event, cause))?;
+            let applied = apply::<A>(&mut state, &event);
+            let ignored = applied.map_err(|cause| unreadable(journal, &event, cause))?;
+            unknown = unknown.or(ignored);
             last = event.sequence;
             bytes = bytes.saturating_add(event.payload.len());
         }
@@ -250,6 +259,7 @@ async fn replay<A: EventSourced>(
         replayed: last - from.last,
         replayed_bytes: bytes - from.bytes,
         bytes,
+        unknown,
     })
 }
 
@@ -266,7 +276,7 @@ async fn read_state<A: EventSourced>(journal: &Journal) -> Result<Recovered<A::S
             version: found.version,
             payload: &found.payload,
         };
-        apply::<A>(&mut recovered.state, &written)
+        recovered.unknown = apply::<A>(&mut recovered.state, &written)
             .map_err(|cause| unreadable(journal, &written, cause))?;
         recovered.last = found.sequence;
         recovered.bytes = found.payload.len();
@@ -284,11 +294,15 @@ fn unreadable(journal: &Journal, event: &Event<'_>, cause: CodecError) -> Failur
     })
 }
 
-fn apply<A: EventSourced>(state: &mut A::State, event: &Event<'_>) -> Result<(), CodecError> {
+/// Applies an event, and returns the fields that its type has ignored.
+fn apply<A: EventSourced>(
+    state: &mut A::State,
+    event: &Event<'_>,
+) -> Result<Option<UnknownFields>, CodecError> {
     let apply = || {
-        let event = A::Event::decode(event.name, event.version, event.payload)?;
+        let (event, unknown) = A::Event::decode_keeping(event.name, event.version, event.payload)?;
         A::apply(state, &event);
-        Ok(())
+        Ok(unknown)
     };
     catch_unwind(AssertUnwindSafe(apply))
         .unwrap_or_else(|panic| Err(format!("panic: {}", Panic::from_payload(panic)).into()))

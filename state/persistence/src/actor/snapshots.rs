@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use treewarden_base::task;
 
 use super::recovery::Recovered;
-use super::stored::{CodecError, Stored};
+use super::stored::{CodecError, Stored, UnknownFields};
 use crate::abbreviated::Abbreviated;
 use crate::storage::closing;
 use crate::{Journal, NewEvent, ReadError};
@@ -39,8 +39,10 @@ pub struct Snapshots<S> {
     version_min: u32,
 }
 
+type Decode<S> = fn(&str, u32, &[u8]) -> Result<(S, Option<UnknownFields>), CodecError>;
+
 struct Codec<S> {
-    decode: fn(&str, u32, &[u8]) -> Result<S, CodecError>,
+    decode: Decode<S>,
     missing_field: fn(&S, u32, &[u8]) -> Option<String>,
     /// Clones the state, and returns a closure that encodes the clone.
     encode: fn(&S) -> Encode,
@@ -81,6 +83,9 @@ impl<S> Snapshots<S> {
 
     /// Permanently deletes the events that both kept snapshots cover. Their disk space is freed
     /// once no other journal needs their log files.
+    ///
+    /// An actor whose snapshot or events have a field that this release does not know saves no
+    /// further snapshots, because they would replace the only copy of that field.
     pub fn delete_events(mut self) -> Self {
         self.deletes_events = true;
         self
@@ -111,7 +116,7 @@ impl<S> Snapshots<S> {
             .codec
             .as_ref()
             .filter(|_| version >= self.version_min)?;
-        let state = (codec.decode)(name, version, payload).ok()?;
+        let (state, _) = (codec.decode)(name, version, payload).ok()?;
         let is_complete = (codec.missing_field)(&state, version, payload).is_none();
         Some((state, is_complete))
     }
@@ -135,7 +140,7 @@ impl<S: Stored + Clone + Send + 'static> Snapshots<S> {
             })
         };
         let codec = Codec {
-            decode: S::decode,
+            decode: S::decode_keeping,
             missing_field: S::field_missing_in,
             encode,
         };
@@ -169,7 +174,7 @@ impl<S: Default> Snapshots<S> {
             }
 
             match (codec.decode)(&snapshot.name, snapshot.version, &snapshot.payload) {
-                Ok(state) => {
+                Ok((state, unknown)) => {
                     let missing =
                         (codec.missing_field)(&state, snapshot.version, &snapshot.payload);
                     let recovered = Recovered {
@@ -178,6 +183,7 @@ impl<S: Default> Snapshots<S> {
                         replayed: 0,
                         replayed_bytes: 0,
                         bytes: snapshot.payload.len(),
+                        unknown,
                     };
                     return Ok((recovered, missing));
                 }

@@ -1,6 +1,7 @@
 //! [`Stored`]: a versioned encoding for values that later releases must be able to read.
 
 use std::error::Error;
+use std::fmt;
 
 /// A value that is stored in a named, versioned format.
 ///
@@ -68,6 +69,17 @@ pub trait Stored: Sized {
     /// Fails if the bytes cannot be decoded. An actor with such an event does not start.
     fn decode(name: &str, version: u32, bytes: &[u8]) -> Result<Self, CodecError>;
 
+    /// Decodes a value, and also returns the stored fields that it has ignored. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    fn decode_keeping(
+        name: &str,
+        version: u32,
+        bytes: &[u8],
+    ) -> Result<(Self, Option<UnknownFields>), CodecError> {
+        Ok((Self::decode(name, version, bytes)?, None))
+    }
+
     /// Whether the type declares fields that exist only in memory. Not part of the public API.
     #[doc(hidden)]
     const HAS_SKIPPED_FIELDS: bool = false;
@@ -86,6 +98,36 @@ pub trait Stored: Sized {
     #[doc(hidden)]
     fn field_missing_in(&self, _version: u32, _bytes: &[u8]) -> Option<String> {
         None
+    }
+}
+
+/// The fields of a stored value that its type does not know. Not part of the public API.
+#[doc(hidden)]
+pub struct UnknownFields(Box<AddFields>);
+
+type AddFields = dyn Fn(&[u8]) -> Result<Vec<u8>, CodecError> + Send + Sync;
+
+impl UnknownFields {
+    #[cfg(feature = "serde")]
+    pub(super) fn new(
+        add: impl Fn(&[u8]) -> Result<Vec<u8>, CodecError> + Send + Sync + 'static,
+    ) -> Self {
+        Self(Box::new(add))
+    }
+
+    /// Returns the encoding of a later value with these fields.
+    ///
+    /// # Errors
+    ///
+    /// Fails if that value has no place for one of the fields.
+    pub fn add_to(&self, encoded: &[u8]) -> Result<Vec<u8>, CodecError> {
+        (self.0)(encoded)
+    }
+}
+
+impl fmt::Debug for UnknownFields {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("UnknownFields").finish_non_exhaustive()
     }
 }
 

@@ -11,7 +11,7 @@ pub use super::digest::names;
 use super::digest::{Trace, digest};
 use super::items::Item;
 pub use super::unknown::unknown_fields;
-use super::{CodecError, decode, encode, unknown};
+use super::{CodecError, UnknownFields, decode, encode, kept, read, unknown};
 use crate::abbreviated::Abbreviated;
 
 /// The largest buffer that a thread keeps for [`with_encoding`].
@@ -21,18 +21,18 @@ thread_local! {
     static BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
 }
 
-/// Passes the encoding of `value` to `read`. A small value needs no allocation.
+/// Passes the encoding of `value` to `inspect`. A small value needs no allocation.
 ///
 /// # Errors
 ///
 /// Fails if [`encode`] fails.
 pub fn with_encoding<V: Serialize + ?Sized, R>(
     value: &V,
-    read: impl FnOnce(&[u8]) -> R,
+    inspect: impl FnOnce(&[u8]) -> R,
 ) -> Result<R, CodecError> {
     // The buffer is taken, so a `Serialize` implementation can call this function too.
     let mut buffer = take_buffer();
-    let result = encode(value, &mut buffer).map(|()| read(&buffer));
+    let result = encode(value, &mut buffer).map(|()| inspect(&buffer));
     keep_buffer(buffer);
     result
 }
@@ -118,9 +118,41 @@ pub fn round_trip<T: Serialize + DeserializeOwned>(
     decode_same(value, &into[start..]).inspect_err(|_| into.truncate(start))
 }
 
-/// Like [`decode_checked`](super::decode_checked), for a former type, which cannot be encoded. It
-/// does not see the fields inside `flatten`, `tag` or `untagged`, or those of a value that has a
-/// map with other keys than text and numbers.
+/// Like [`decode_checked`](super::decode_checked), and also returns the ignored fields.
+///
+/// # Errors
+///
+/// See [`decode`].
+pub fn decode_keeping<T: Serialize + DeserializeOwned>(
+    bytes: &[u8],
+    name: &'static str,
+    drops: &[&str],
+) -> Result<(T, Option<UnknownFields>), CodecError> {
+    let value = decode(bytes)?;
+    let digest_of = |bytes: &[u8]| digest(&read::<T>(&mut &*bytes).ok()?).ok();
+    let ignored = with_encoding(&value, |current| {
+        find_ignored(name, drops, [bytes, current], digest_of)
+    });
+    // A value that does not encode cannot replace the stored one.
+    Ok((value, ignored.unwrap_or_default()))
+}
+
+fn find_ignored(
+    name: &'static str,
+    drops: &[&str],
+    [stored, current]: [&[u8]; 2],
+    digest_of: unknown::DigestOf,
+) -> Option<UnknownFields> {
+    if stored == current {
+        return None;
+    }
+    let verdicts = unknown::check(name, drops, stored, current, digest_of);
+    kept::keep(name, drops, &verdicts, [stored, current], digest_of)
+}
+
+/// Like [`decode_keeping`], for a former type, whose ignored fields have no place in the current
+/// one. It does not see the fields inside `flatten`, `tag` or `untagged`, or those of a value that
+/// has a map with other keys than text and numbers.
 ///
 /// # Errors
 ///
@@ -129,22 +161,28 @@ pub fn decode_former<T: DeserializeOwned>(
     bytes: &[u8],
     name: &'static str,
     drops: &[&str],
-) -> Result<T, CodecError> {
+) -> Result<(T, Option<UnknownFields>), CodecError> {
     // `serde_ignored` fails on map keys that it cannot print, such as UUIDs and tuples.
     let Ok(WithIgnored(value, ignored)) = decode::<WithIgnored<T>>(bytes) else {
-        return decode(bytes);
+        return Ok((decode(bytes)?, None));
     };
-    report_ignored(&ignored, name, drops);
-    Ok(value)
+    Ok((value, report_ignored(&ignored, name, drops)))
 }
 
-fn report_ignored(ignored: &BTreeSet<Vec<String>>, name: &'static str, drops: &[&str]) {
+fn report_ignored(
+    ignored: &BTreeSet<Vec<String>>,
+    name: &'static str,
+    drops: &[&str],
+) -> Option<UnknownFields> {
+    let mut example = None;
     for path in ignored {
         let path: Vec<_> = path.iter().map(String::as_str).collect();
         if !unknown::is_declared(&path, drops) {
             unknown::report(name, &path);
+            example = Some(path.join("."));
         }
     }
+    example.map(|field| kept::without_place(name, field))
 }
 
 struct WithIgnored<T>(T, BTreeSet<Vec<String>>);

@@ -1,7 +1,7 @@
 //! Walks encoded CBOR without decoding it. The input has been decoded before, so its depth is
 //! bounded.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use super::nesting::Header;
 
@@ -18,6 +18,20 @@ impl<'a> Item<'a> {
 
     pub(super) fn is_map(self) -> bool {
         self.0.first().is_some_and(|first| first >> 5 == 5)
+    }
+
+    /// Returns whether this is an array, or a tag, which has one element.
+    pub(super) fn is_list(self) -> bool {
+        Header::read(self.0).is_some_and(|header| matches!(header.major, 4 | 6))
+    }
+
+    /// Returns the bytes before and after the children of a collection.
+    pub(super) fn delimiters(self) -> (&'a [u8], &'a [u8]) {
+        match Header::read(self.0) {
+            Some(header) if header.argument.is_some() => (&self.0[..header.length], &[]),
+            Some(header) => (&self.0[..header.length], &[BREAK]),
+            None => (&[], &[]),
+        }
     }
 
     pub(super) fn text(self) -> Option<&'a str> {
@@ -38,6 +52,43 @@ impl<'a> Item<'a> {
         std::iter::from_fn(move || children.next().zip(children.next()))
     }
 
+    /// Returns whether two items are equal, apart from the map entries that only one of them has.
+    pub(super) fn agrees_with(self, other: Self) -> bool {
+        if self.is_map() && other.is_map() {
+            let others: BTreeMap<_, _> = other.entries().collect();
+            let agrees = |(key, value): (Self, Self)| {
+                others
+                    .get(&key)
+                    .is_none_or(|other| value.agrees_with(*other))
+            };
+            self.entries().all(agrees)
+        } else if self.is_list() && other.is_list() {
+            let mut pairs = self.children().zip(other.children());
+            self.children().count() == other.children().count()
+                && pairs.all(|(own, other)| own.agrees_with(other))
+        } else {
+            self == other
+        }
+    }
+
+    /// Returns an encoding that does not depend on the order of map entries.
+    pub(super) fn canonical(self) -> Vec<u8> {
+        if !self.is_map() && !self.is_list() {
+            return self.0.to_vec();
+        }
+        let mut parts = Vec::new();
+        if self.is_map() {
+            for (key, value) in self.entries() {
+                parts.push([key.0, &value.canonical()].concat());
+            }
+            parts.sort();
+        } else {
+            parts.extend(self.children().map(Self::canonical));
+        }
+        let (start, end) = self.delimiters();
+        [start, &parts.concat(), end].concat()
+    }
+
     /// Adds `step` to the count of each map key, at any depth.
     pub(super) fn count_keys(self, counts: &mut HashMap<Item<'a>, i64>, step: i64) {
         for (at, child) in self.children().enumerate() {
@@ -47,6 +98,19 @@ impl<'a> Item<'a> {
             child.count_keys(counts, step);
         }
     }
+}
+
+/// Appends the shortest header of a map with this many entries.
+pub(super) fn put_map_header(entries: usize, into: &mut Vec<u8>) {
+    const MAP: u8 = 5 << 5;
+    let (code, width) = match entries {
+        0..24 => (entries as u8, 0),
+        24..0x100 => (24, 1),
+        0x100..0x1_0000 => (25, 2),
+        _ => (26, 4),
+    };
+    into.push(MAP | code);
+    into.extend_from_slice(&(entries as u32).to_be_bytes()[4 - width..]);
 }
 
 /// Returns the length of the first item, or `None` at the end of a collection.

@@ -30,6 +30,7 @@ mod digest;
 #[doc(hidden)]
 pub mod internal;
 mod items;
+mod kept;
 mod nesting;
 mod path;
 mod unknown;
@@ -38,7 +39,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use self::nesting::LimitedWriter;
-use super::CodecError;
+use super::{CodecError, UnknownFields};
 use crate::abbreviated::Abbreviated;
 
 /// The deepest nesting that [`encode`] accepts. Each struct, collection and enum variant with data
@@ -92,15 +93,7 @@ pub fn decode_checked<T: Serialize + DeserializeOwned>(
     name: &'static str,
     drops: &[&str],
 ) -> Result<T, CodecError> {
-    let value = decode(bytes)?;
-    // A value that does not encode cannot replace the stored one.
-    let _ = internal::with_encoding(&value, |current| {
-        if current != bytes {
-            let digest_of = |bytes: &[u8]| digest::digest(&read::<T>(&mut &*bytes).ok()?).ok();
-            unknown::check(name, drops, bytes, current, digest_of);
-        }
-    });
-    Ok(value)
+    internal::decode_keeping(bytes, name, drops).map(|(value, _)| value)
 }
 
 /// Decodes a value.

@@ -52,8 +52,8 @@ pub(super) fn report(name: &'static str, path: &[&str]) {
             format = name,
             field = %Abbreviated(&path.join(".")),
             count,
-            "ignored a field that this release does not know; writing the value again loses it; \
-             restore its name with #[serde(rename)], or declare it in #[stored(drops(..))]"
+            "ignored a field that this release does not know; restore its name with \
+             #[serde(rename)], or declare it in #[stored(drops(..))]"
         );
     }
 }
@@ -66,19 +66,58 @@ pub(super) fn is_declared(path: &[&str], drops: &[&str]) -> bool {
     })
 }
 
+/// Returns the name of a map's entry in a path. `count` is the number of the map's entries.
+pub(super) fn path_part(key: Item<'_>, count: usize, is_known: bool) -> &str {
+    let is_data = count > FIELDS_MAX && is_known;
+    key.text().filter(|_| !is_data).unwrap_or("*")
+}
+
+/// Decodes bytes, and returns the digest of the value, or `None` if decoding fails.
+pub(super) type DigestOf = fn(&[u8]) -> Option<u64>;
+
+/// The paths of the suspects that were probed.
+#[derive(Default)]
+pub(super) struct Verdicts<'a> {
+    ignored: Vec<Vec<&'a str>>,
+    read: Vec<Vec<&'a str>>,
+}
+
+impl Verdicts<'_> {
+    pub(super) fn has_ignored(&self) -> bool {
+        !self.ignored.is_empty()
+    }
+
+    /// Returns whether the suspect with this path was ignored.
+    pub(super) fn is_ignored(&self, path: &[&str]) -> bool {
+        if self.read.iter().any(|read| read == path) {
+            return false;
+        }
+
+        // Nested maps can have more paths than there are probes, but they repeat the names of their
+        // fields. In doubt a field is kept, because a write checks that this changes no value.
+        let has_name = |probed: &Vec<&str>| probed.last() == path.last();
+        self.ignored.iter().any(has_name) || !self.read.iter().any(has_name)
+    }
+
+    /// Returns the path of an ignored field within the value at `path`.
+    pub(super) fn ignored_within(&self, path: &[&str]) -> Option<String> {
+        let found = self.ignored.iter().find(|field| field.starts_with(path));
+        found.map(|field| field.join("."))
+    }
+}
+
 /// Reports the fields of `stored` that its decoded value, encoded as `current`, has ignored.
-/// `digest_of` decodes bytes, and returns the digest of the value.
 ///
 /// `name` is the name of the format, and `drops` lists the fields that it drops on purpose, which
-/// are not reported. `digest_of` returns `None` if decoding fails. The number of probes is limited,
-/// so some ignored fields may go unreported.
-pub(super) fn check(
+/// are not reported. The number of probes is limited, so some ignored fields may go unreported.
+pub(super) fn check<'a>(
     name: &'static str,
     drops: &[&str],
-    stored: &[u8],
-    current: &[u8],
-    digest_of: fn(&[u8]) -> Option<u64>,
-) {
+    stored: &'a [u8],
+    current: &'a [u8],
+    digest_of: DigestOf,
+) -> Verdicts<'a> {
+    let mut verdicts = Verdicts::default();
     let mut search = Search::default();
     search.compare(Item(stored), Item(current));
 
@@ -106,12 +145,15 @@ pub(super) fn check(
             .is_some_and(|digest| expected.get_or_insert_with(stable).unwrap_or(digest) == digest);
         if is_ignored {
             report(name, &suspect.path);
+            verdicts.ignored.push(suspect.path);
         } else {
+            verdicts.read.push(suspect.path.clone());
             // The field was read, but fields inside it may still have been ignored.
             search.path = suspect.path;
             search.compare(suspect.value, suspect.renamed);
         }
     }
+    verdicts
 }
 
 struct Suspect<'a> {
@@ -143,9 +185,8 @@ impl<'a> Search<'a> {
         let pair = |(key, value)| (key, value, others.remove(&key));
         let entries: Vec<_> = stored.entries().map(pair).collect();
         for &(key, value, other) in &entries {
-            let is_data = entries.len() > FIELDS_MAX && other.is_some();
             self.path
-                .push(key.text().filter(|_| !is_data).unwrap_or("*"));
+                .push(path_part(key, entries.len(), other.is_some()));
             match other {
                 Some(other) => self.compare(value, other),
                 // An empty optional field has nothing to lose.
