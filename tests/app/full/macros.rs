@@ -65,6 +65,10 @@ impl Counter {
         self.total
     }
 
+    pub fn reset(&mut self, to: Option<u64>) {
+        self.total = to.unwrap_or(0);
+    }
+
     pub fn snapshot(&self) -> Self {
         Clone::clone(self)
     }
@@ -164,6 +168,10 @@ impl EarlierCounter {
 
     pub fn advance(&mut self, times: u64) {
         self.total += times;
+    }
+
+    pub fn reset(&mut self) {
+        self.total = 0;
     }
 }
 
@@ -354,33 +362,21 @@ fn earlier_command_decodes_through_aliases_and_defaults() {
 }
 
 #[test]
-fn earlier_release_rejects_a_new_argument_unless_it_is_the_default() {
-    let forward = |by, note: &str, limit| {
-        let _note = note.to_owned();
-        let command = CounterCommand::Forward {
-            times: 2,
-            by,
-            _note,
-            limit,
-        };
-        resend::<EarlierCounterCommand>(command).map_err(|error| error.to_string())
+fn earlier_release_rejects_a_new_argument_unless_it_is_none() {
+    let forward = CounterCommand::Forward {
+        times: 2,
+        by: Counter::STEP,
+        _note: String::new(),
+        limit: None,
     };
-    let accepted = forward(Counter::STEP, "", None);
-    assert!(matches!(
-        accepted,
-        Ok(EarlierCounterCommand::Advance { times: 2 })
-    ));
-    for (rejected, argument) in [
-        (forward(1, "", None), "by"),
-        (forward(10, "x", None), "note"),
-        (forward(10, "", Some(1)), "limit"),
-    ] {
-        let error = rejected.err().unwrap();
-        assert!(
-            error.contains(&format!("unknown field `{argument}`")),
-            "{error}"
-        );
-    }
+    let rejected = resend::<EarlierCounterCommand>(forward);
+    let error = rejected.err().unwrap().to_string();
+    assert!(error.contains("unknown field `by`"), "{error}");
+
+    let reset = |to| resend::<EarlierCounterCommand>(CounterCommand::Reset { to });
+    assert!(matches!(reset(None), Ok(EarlierCounterCommand::Reset {})));
+    let error = reset(Some(1)).err().unwrap().to_string();
+    assert!(error.contains("unknown field `to`"), "{error}");
 }
 
 #[test]
@@ -440,7 +436,7 @@ pub(crate) mod exported {
     use treewarden::app::Stored;
 
     #[deprecated]
-    #[derive(Default, PartialEq, Serialize, Deserialize)]
+    #[derive(Default, Serialize, Deserialize)]
     pub(crate) struct Legacy(u8);
 
     type Note = Option<String>;
@@ -486,9 +482,9 @@ pub(crate) mod exported {
     }
 
     #[test]
-    fn alias_of_option_with_a_default_is_not_written() {
+    fn argument_that_equals_its_default_is_written() {
         let command = ExportedCommand::Note { _note: None };
         let json = super::resend::<serde_json::Value>(command).unwrap();
-        assert_eq!(json.to_string(), r#"{"note":{}}"#);
+        assert_eq!(json.to_string(), r#"{"note":{"note":null}}"#);
     }
 }

@@ -126,27 +126,27 @@ impl Entity {
         }
     }
 
-    /// An argument that has its default value is not written, so that older code accepts it.
+    /// A default is only for a command that lacks the argument. The argument is written even if it
+    /// equals the default, because the release that reads it may have another one.
+    ///
+    /// `None` is omitted, so that a release without the argument accepts the command.
     fn serde_default(&self, command: &Command, field: &Field) -> Option<TokenStream> {
-        if let Some((get, is)) = default_functions(command, field) {
-            let entity = self.entity_path().text;
-            let [get, is] = [get, is].map(|function| format!("<{entity}>::{function}"));
-            return Some(quote!(, default = #get, skip_serializing_if = #is));
+        if let Some(get) = default_function(command, field) {
+            let get = format!("<{}>::{get}", self.entity_path().text);
+            return Some(quote!(, default = #get));
         }
         names_last(&field.owned, "Option")
             .then(|| quote!(, skip_serializing_if = "::core::option::Option::is_none"))
     }
 
-    /// Generates two functions for each argument with a default, which `serde_default` names in its
-    /// attribute. `get` returns the default, and `is` checks whether a value equals it.
-    ///
-    /// The functions belong to the entity, so that a default can name `Self`.
+    /// Generates the function that returns each default, which `serde_default` names in its
+    /// attribute. It belongs to the entity, so that a default can name `Self`.
     fn defaults(&self) -> Vec<TokenStream> {
         let entity = &self.block.self_ty;
         let of_command = |command: &Command| -> Vec<_> {
             let of_method = inherited(&command.attributes);
             let fields = command.fields().filter_map(|(attributes, field)| {
-                let (get, is) = default_functions(command, field)?;
+                let get = default_function(command, field)?;
                 let default = field.default.as_ref()?;
                 let cfgs = selected(attributes, &["cfg"]);
                 let ty = &field.owned;
@@ -159,9 +159,6 @@ impl Entity {
                 } else {
                     quote!(#expression)
                 };
-                let value = local("value", ty.span());
-                // With the span of the type, a missing `PartialEq` is reported at the argument.
-                let compare = quote_spanned!(ty.span()=> *#value == <#entity>::#get());
                 Some(quote! {
                     #of_method
                     #cfgs
@@ -169,10 +166,6 @@ impl Entity {
                     impl #entity {
                         fn #get() -> #ty {
                             #expression
-                        }
-
-                        fn #is(#value: &#ty) -> bool {
-                            #compare
                         }
                     }
                 })
@@ -479,15 +472,11 @@ fn serde_names(Names { written, aliases }: &Names) -> TokenStream {
     quote!(rename = #written #(, alias = #aliases)*)
 }
 
-/// Returns the names of the functions that create and recognize the default of an argument. An
-/// `Option` that defaults to `None` needs neither.
-fn default_functions(command: &Command, field: &Field) -> Option<(Ident, Ident)> {
+/// Returns the name of the function that creates the default of an argument. An `Option` that
+/// defaults to `None` needs none.
+fn default_function(command: &Command, field: &Field) -> Option<Ident> {
     let default = field.default.as_ref()?;
     let name = format!("{}__{}", command.method.unraw(), field.ident.unraw());
-    (default.is_explicit || !names_last(&field.owned, "Option")).then(|| {
-        (
-            format_ident!("__default_{name}"),
-            format_ident!("__is_default_{name}"),
-        )
-    })
+    (default.is_explicit || !names_last(&field.owned, "Option"))
+        .then(|| format_ident!("__default_{name}"))
 }
