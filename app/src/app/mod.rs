@@ -28,7 +28,7 @@ use crate::features::admin::{self, Admin};
 use crate::features::read_models::ReadModels;
 use crate::features::{bulk, subscriptions};
 use crate::host::{Blueprint, blueprint};
-use crate::protocol::{Decoders, recode};
+use crate::protocol::{Decoders, KnownTypes, recode};
 use crate::supervision::{self, Supervision, protection};
 use crate::tables::record_aborts;
 
@@ -185,7 +185,8 @@ impl App {
     /// Declares that an entity type was removed on purpose.
     ///
     /// Otherwise, stored entities of a type that the app does not have are logged at start-up and
-    /// degrade its health. Their data is kept in both cases. To erase it,
+    /// degrade its health. If the release also adds a type, it is refused, because that may be the
+    /// same type under another name. The data is kept in all cases. To erase it,
     /// [delete](crate::Entities::delete) the entities before you remove their type.
     ///
     /// Pending timers, messages and activities of a retired type are kept too, and are reported as work
@@ -259,6 +260,10 @@ impl App {
         delivery::install(&mut wiring, self.program);
         admin::install(&mut wiring, self.entity_types);
         admin::unclaimed::install(&mut wiring, [&types[..], &self.retired_types].concat());
+        wiring.deployment.declare_types(KnownTypes {
+            active: types.iter().copied().map(Into::into).collect(),
+            retired: self.retired_types.into_iter().map(Into::into).collect(),
+        });
         wiring.add_deployment();
         admin::formats::install(&mut wiring);
         bulk::serve(&mut wiring.services);

@@ -65,8 +65,8 @@ impl App {
     /// Adds an index to a view: `app.index(&lots, "seller", |lot| lot.seller.clone())`.
     ///
     /// The function returns the secondary key of a row. It must be deterministic and must not
-    /// block. A new index is built from the existing rows. A changed function causes a rebuild if a
-    /// sample of the rows shows the change. **To be certain, also change the index's name.**
+    /// block. A new index is built from the existing rows. If a release changes the function, the
+    /// index is rebuilt, or repaired by a background pass over all rows.
     ///
     /// # Errors
     ///

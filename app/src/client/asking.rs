@@ -17,7 +17,7 @@ use crate::node::Shared;
 use crate::protocol::{
     CallAttempt, CallId, DELETE, Origin, Request, Response, Trace, encode_headers, key_window,
 };
-use crate::supervision::{EntityType, Supervision, is_in_handler};
+use crate::supervision::{EntityType, RETRIER, Supervision, is_in_handler};
 
 /// An entity sheds a request this soon after its start, or before its deadline. A refusal in
 /// between means that the route to its owner was blocked, and a retry may find another owner.
@@ -92,6 +92,7 @@ pub(crate) fn call<'a>(
         let to = find(shared, entity_type)?;
         let supervision = shared.get::<Supervision>();
         let pending = to.calls.start(key);
+        let arrival = Instant::now();
         let (context, deadline) = context_of(shared, &options);
 
         // An activity that has ended must not call other entities. The owner of the activity's
@@ -137,7 +138,7 @@ pub(crate) fn call<'a>(
             failover: &|| shared.agreement.failover(Range::of(key)),
             is_stopping: &|| supervision.stopping.has_begun(),
         };
-        let result = match (&admitted, options.idempotency_key) {
+        let mut result = match (&admitted, options.idempotency_key) {
             (Err(error), _) => Err((*error).into()),
             (Ok(_), Some(idempotency_key)) => {
                 // A key that is used again after its expiry starts a new command. The window keeps
@@ -148,6 +149,8 @@ pub(crate) fn call<'a>(
                     key_window(&idempotency_key, shared.idempotency_retention, now_ms())
                 };
 
+                let retrier = RETRIER.try_with(|retrier| *retrier).ok().flatten();
+
                 // The key makes every attempt safe, so it does not matter whether an earlier one is
                 // in doubt.
                 let attempt = |_| {
@@ -155,6 +158,7 @@ pub(crate) fn call<'a>(
                         key: idempotency_key.clone(),
                         window,
                         operator: options.operator.clone(),
+                        retrier,
                         deadline_ms,
                     }))
                 };
@@ -177,6 +181,14 @@ pub(crate) fn call<'a>(
                 Err(error) => Err(error.into()),
             },
         };
+
+        // The reply may come from the memory of a process that another one has replaced.
+        if result.is_ok()
+            && let Some(confirming) = shared.agreement.confirm_reply(arrival, deadline)
+            && let Err(error) = confirming.await
+        {
+            result = Err(error.into());
+        }
 
         // If a handler has made this call and the stop of this node may have caused the error, the
         // handler counts as interrupted.

@@ -1,5 +1,6 @@
 //! [`Attempt`]: one try to deliver a record to an entity, or to call an outside system.
 
+use std::future::poll_fn;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,9 +20,11 @@ use crate::deployment::{Leaving, Wiring};
 use crate::entity::Run;
 use crate::node::Shared;
 use crate::protocol::{
-    Attempted, Cause, Origin, Progress, Refusal, Sender, Subject, TRIAL, Trace, envelope, failure,
+    Attempted, Cause, Origin, Progress, Refusal, RetriedWork, Retrier, Sender, Subject, TRIAL,
+    Trace, envelope, failure,
 };
 use crate::scheduler::Suspicion;
+use crate::supervision::RETRIER;
 use crate::tables::{Holds, Messaging, Phase, serve_range, watched};
 
 /// How long the owner may take to admit and record a suspect.
@@ -199,7 +202,13 @@ impl Attempt {
             return Attempted::NotStarted;
         }
         let (span, context) = outbox_span(name, self.sender.as_deref(), self.begin.attempt);
-        let call = AssertUnwindSafe(context.scope(call(slot)).instrument(span.clone()));
+        let retrier = Retrier {
+            range: holds.range,
+            work: RetriedWork::OutsideCall(key as u64),
+        };
+        let mut call = call(slot);
+        let call = poll_fn(move |cx| RETRIER.sync_scope(Some(retrier), || call.as_mut().poll(cx)));
+        let call = AssertUnwindSafe(context.scope(call).instrument(span.clone()));
         let attempted = tokio::select! {
             biased;
             // If the process aborts inside the call, `watched` records the call as the cause.

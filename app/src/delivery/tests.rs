@@ -690,7 +690,7 @@ fn young_retry_is_not_starved_by_older_ones() {
 }
 
 async fn messaging() -> (Arc<Messaging>, Store) {
-    messaging_with(Arc::new(Alone)).await
+    messaging_with(Arc::new(Alone::default())).await
 }
 
 async fn messaging_with(agreement: Arc<dyn Agreement>) -> (Arc<Messaging>, Store) {
@@ -782,7 +782,7 @@ struct CountedTurns {
 
 impl Agreement for CountedTurns {
     fn owner(&self, range: Range) -> String {
-        Alone.owner(range)
+        Alone::default().owner(range)
     }
 
     fn upgrade_formats<'a>(
@@ -790,7 +790,7 @@ impl Agreement for CountedTurns {
         shared: &'a Shared,
         ignored: &'a [&str],
     ) -> BoxFuture<'a, Result<Option<String>, Failure>> {
-        Alone.upgrade_formats(shared, ignored)
+        Box::pin(async { Alone::default().upgrade_formats(shared, ignored).await })
     }
 
     fn take_turn(&self) -> BoxFuture<'_, Result<Option<Token>, String>> {

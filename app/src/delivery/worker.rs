@@ -112,11 +112,7 @@ impl Worker {
 
         // These three maintain the journals of idempotency keys, message receipts and call IDs.
         // They return only after an error.
-        let expire = || {
-            maintenance::expire(state, shared.get::<Messaging>())
-                .map(Err)
-                .boxed()
-        };
+        let expire = || maintenance::expire(state, shared).map(Err).boxed();
         let compact = || maintenance::compact(&state.receipts).map(Err).boxed();
         let forget = || {
             state

@@ -1,10 +1,13 @@
 //! The agreement, the profile and the monitors of a single process.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use treewarden_runtime::Failure;
+use tokio::time::Instant;
+use treewarden_runtime::{AskError, Failure};
 
+use super::read_lease::ReadLease;
 use super::{StartOrder, Wiring};
 use crate::base::{Layout, NEWEST, Range};
 use crate::node::{Agreement, Disk, Profile, Shared};
@@ -22,11 +25,23 @@ pub(crate) const PROFILE: Profile = Profile {
     repeats_calls: false,
 };
 
-pub(crate) struct Alone;
+#[derive(Default)]
+pub(crate) struct Alone {
+    /// `None` in a directory, which refuses a second process.
+    pub(super) lease: Option<Arc<ReadLease>>,
+}
 
 impl Agreement for Alone {
     fn owner(&self, _: Range) -> String {
         "this process".into()
+    }
+
+    fn confirm_reply(
+        &self,
+        arrival: Instant,
+        deadline: Instant,
+    ) -> Option<BoxFuture<'static, Result<(), AskError>>> {
+        self.lease.as_ref()?.confirm(arrival, deadline)
     }
 
     fn upgrade_formats<'a>(

@@ -11,10 +11,12 @@ use treewarden_runtime::{HealthProblem, MetricFamily, System};
 use treewarden_supervisor::Child;
 
 use super::database::Database;
+use super::read_lease::ReadLease;
 use super::schema::Schema;
 use crate::base::{add_check, add_metrics};
 
-/// This bounds how long an idle process serves reads from a lost history.
+/// This bounds how long an idle process serves reads from a lost history. Each check also renews the
+/// [`ReadLease`] of a single process.
 pub(super) const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// The ID of the child. No entity type can have this name.
 pub(super) const CHILD: &str = "$database";
@@ -30,6 +32,7 @@ const UNANSWERED: &str = "the server responds to checks, but other statements ge
 pub(super) struct DatabaseMonitor {
     pub(super) app: String,
     pub(super) service: Arc<dyn Schema>,
+    pub(super) lease: Arc<ReadLease>,
     is_cluster: bool,
     findings: Mutex<Findings>,
 }
@@ -79,6 +82,7 @@ impl DatabaseMonitor {
         let monitor = Arc::new(Self {
             app: app.into(),
             service: database.service.clone(),
+            lease: Arc::default(),
             is_cluster,
             findings: Mutex::default(),
         });
@@ -135,6 +139,7 @@ impl DatabaseMonitor {
 
     fn record(&self, error: Option<String>) {
         let status = self.service.status();
+        self.lease.update(&status);
         let mut findings = self.findings.locked();
         findings.rollbacks.update(status.rollbacks);
         findings.replacements.update(status.replacements);
@@ -158,6 +163,10 @@ impl DatabaseMonitor {
         if let Some(refusal) = status.refusal {
             let reason = "this process must not use its database";
             problems.push(HealthProblem::not_ready(component, reason).with_detail(refusal));
+        } else if status.has_successor {
+            let reason = "another process has replaced this one";
+            let detail = "stop this process; to run several, set cluster = \"postgres\"";
+            problems.push(HealthProblem::not_ready(component, reason).with_detail(detail));
         } else if self.is_cluster && status.timeline.is_none() {
             let reason = "this node has not yet verified that its cluster owns the database";
             let detail = findings
@@ -166,7 +175,7 @@ impl DatabaseMonitor {
                 .unwrap_or("it needs the Raft store and PostgreSQL");
             problems.push(HealthProblem::not_ready(component, reason).with_detail(detail));
         } else if findings.is_unavailable() || is_shut_out {
-            // Active entities still serve reads, and other nodes probably have the same problem.
+            // Other nodes probably have the same problem, so this one stays ready.
             let detail = findings
                 .error
                 .as_deref()

@@ -11,8 +11,10 @@ mod database;
 mod database_monitor;
 #[cfg(feature = "cluster")]
 mod database_owner;
+pub(crate) mod entity_types;
 #[cfg(feature = "postgres")]
 mod postgres;
+mod read_lease;
 #[cfg(feature = "cluster")]
 mod replicas;
 pub(crate) mod schema;
@@ -31,7 +33,6 @@ use treewarden_persistence::backup::service::Backups;
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::{Child, Supervisor};
 
-use self::alone::Alone;
 #[cfg(feature = "cluster")]
 use self::cluster::Cluster;
 use self::single::Single;
@@ -42,7 +43,7 @@ use crate::base::{AppConfig, AppError, Ranges};
 #[cfg(feature = "cluster")]
 use crate::base::{Range, backups::placement};
 use crate::node::{Shared, StoreOf};
-use crate::protocol::RemoteMessage;
+use crate::protocol::{KnownTypes, RemoteMessage};
 #[cfg(feature = "cluster")]
 pub(crate) use {treewarden_sharding::Leaving, treewarden_volumes::Volumes};
 
@@ -76,7 +77,9 @@ impl Deployment {
 
     fn shared(&self, system: &System, config: &AppConfig) -> Arc<Shared> {
         match self {
-            Self::Single(_) => Shared::new(system, config, alone::PROFILE, Arc::new(Alone)),
+            Self::Single(single) => {
+                Shared::new(system, config, alone::PROFILE, Arc::new(single.agreement()))
+            }
             #[cfg(feature = "cluster")]
             Self::Cluster(cluster) => cluster.shared(system, config),
         }
@@ -145,6 +148,16 @@ impl Deployment {
                 added.map_err(AppError::invalid)
             }
         }
+    }
+
+    /// Declares the entity types of this release. It serves nothing if it may have renamed one.
+    pub(crate) fn declare_types(&self, release: KnownTypes) {
+        let declared = match self {
+            Self::Single(single) => single.declared_types(),
+            #[cfg(feature = "cluster")]
+            Self::Cluster(cluster) => cluster.declared_types(),
+        };
+        declared.get_or_init(|| release);
     }
 
     /// Runs `work` once for each store that this process owns, from the moment it owns it.

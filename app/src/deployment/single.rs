@@ -5,7 +5,7 @@
 
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures_util::FutureExt;
@@ -22,12 +22,15 @@ use treewarden_persistence::{AppendError, IndexCache, OpenError, Store, StoreOpt
 use treewarden_runtime::{Failure, HealthProblem, System};
 use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 
-use super::Work;
+use super::alone::Alone;
 use super::database::Database;
 use super::database_monitor::{self, DatabaseMonitor};
+use super::read_lease::TAKEOVER_WAIT;
+use super::{Work, entity_types};
 use crate::base::data_dir::{self, DataDir, Mode};
 use crate::base::{AppConfig, AppError, Formats, Ranges, backups, range_count};
 use crate::node::{StoreOf, disk};
+use crate::protocol::KnownTypes;
 
 /// The first pause before failed work restarts.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
@@ -51,6 +54,7 @@ struct SingleStore {
     database: Option<Database>,
     index_cache: IndexCache,
     formats: Formats,
+    types: OnceLock<KnownTypes>,
     open: watch::Sender<Option<Store>>,
     failure_seen: Notify,
     name: String,
@@ -88,6 +92,7 @@ impl Single {
             database,
             index_cache: config.index_cache(),
             formats: config.formats.clone(),
+            types: OnceLock::new(),
             open: watch::Sender::default(),
             failure_seen: Notify::new(),
             name: config.name.clone(),
@@ -105,6 +110,17 @@ impl Single {
             entity_types: Vec::new(),
             works: Vec::new(),
         })
+    }
+
+    pub(super) fn agreement(&self) -> Alone {
+        let monitor = self.database_monitor.as_ref();
+        Alone {
+            lease: monitor.map(|monitor| monitor.lease.clone()),
+        }
+    }
+
+    pub(super) fn declared_types(&self) -> &OnceLock<KnownTypes> {
+        &self.store.types
     }
 
     pub(super) fn store_of(&self) -> StoreOf {
@@ -148,15 +164,16 @@ impl Single {
                 store.clone().keep_working(what.clone(), work.clone())
             })
         });
+
+        // The monitor stops after the entities, because their last replies need its lease.
+        let monitor = self.database_monitor;
+        let monitor = monitor.map(|monitor| monitor.child(database_monitor::CHECK_EVERY));
         Supervisor::rest_for_one(id)
             .intensity(5, Duration::from_secs(30))
             .child(opener.shutdown(Shutdown::Timeout(CLOSE_TIMEOUT)))
+            .children(monitor)
             .children(self.entity_types)
             .children(works)
-            .children(
-                self.database_monitor
-                    .map(|monitor| monitor.child(database_monitor::CHECK_EVERY)),
-            )
     }
 }
 
@@ -290,6 +307,8 @@ impl SingleStore {
             let message = format!("failed to restore {source}: it is not the backup of an app");
             return Err(ServiceBackupError::OtherService(message));
         }
+        let forgotten = entity_types::forget_if_unused(store).await;
+        forgotten.map_err(|error| ServiceBackupError::Unavailable(format!("{error:#}")))?;
         backup.claim(store).await?;
         Ok(Some(backup))
     }
@@ -320,6 +339,11 @@ impl SingleStore {
         let _withdraw = Withdraw(&self);
         let is_new = !self.exists().await?;
         let mut store = self.open().await?;
+
+        // A process that this one has replaced may reply until its lease has ended.
+        if self.database.is_some() {
+            sleep(TAKEOVER_WAIT).await;
+        }
         tokio::select! {
             () = cx.cancelled() => return Ok(store.close().await?),
             restored = self.restore(&store, &cx) => match restored {
@@ -333,6 +357,13 @@ impl SingleStore {
         // A restored store starts at the initial format level, as a new one does.
         let is_new = is_new || self.is_restoring.load(Ordering::Relaxed);
         self.formats.read(&store, is_new).await?;
+        let types = self.types.get();
+        let types = types.expect("the app declares its types before it starts");
+        if let Err(refusal) = entity_types::admit(types, &store).await {
+            // The refusal matters more than a failure to close the store.
+            drop(store.close().await);
+            return Err(refusal);
+        }
         self.is_restoring.store(false, Ordering::Relaxed);
 
         loop {

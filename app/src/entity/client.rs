@@ -209,6 +209,9 @@ impl<E: DurableEntity, R> Call<E, R> {
     /// The same key with another command fails with [`CallError::KeyReused`]. A call that fails
     /// without an effect does not use up its key.
     ///
+    /// If an activity, an outbox, or the handler of a message or a timer makes the call, the key is
+    /// kept for as long as the app may retry that work.
+    ///
     /// The call repeats itself after a lost response or a failover, until its deadline. An
     /// [`IdempotencyKey`] of a request without the header, or `None`, leaves the call without a key.
     ///

@@ -115,7 +115,7 @@ async fn dispatch<E: DurableEntity>(
 
         // The start is refused if the app is stopping. The run ends with a refusal if the handler
         // fails or is cancelled.
-        Running::start(&entity.shared, command, handler)?.await?;
+        Running::start(&entity.shared, command, origin, handler)?.await?;
     }
 
     // `Draft::finish` rolls back everything else. The events are typed, so they are not in the

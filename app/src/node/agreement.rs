@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use tokio::time::Instant;
 use treewarden_base::lease::Token;
-use treewarden_runtime::Failure;
+use treewarden_runtime::{AskError, Failure};
 
 use super::Shared;
 use crate::base::{Layout, Range};
@@ -24,6 +25,18 @@ pub(crate) trait Agreement: Send + Sync {
     /// here. Work that the store does not fence must wait for this.
     fn until_exclusive(&self, _range: Range) -> BoxFuture<'static, ()> {
         Box::pin(std::future::ready(()))
+    }
+
+    /// Waits until it is certain that no other process had replaced this one at the `arrival` of a
+    /// request, whose reply is then current. Returns `None` if that is already certain.
+    ///
+    /// In a cluster, each owner checks its session instead.
+    fn confirm_reply(
+        &self,
+        _arrival: Instant,
+        _deadline: Instant,
+    ) -> Option<BoxFuture<'static, Result<(), AskError>>> {
+        None
     }
 
     /// Returns whether a range without an owner can still get one that this process reaches.

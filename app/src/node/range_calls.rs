@@ -81,6 +81,15 @@ fn decode<R: DeserializeOwned>(range: Range, reply: &[u8]) -> Result<R, Failure>
     cbor::decode(reply).map_err(|error| RangeError::undecodable(range, error).into())
 }
 
+/// What a service does with its store.
+#[derive(Clone, Copy, PartialEq)]
+enum Access {
+    /// Its reply may come from memory, so it must be confirmed.
+    Read,
+    /// The store fences its writes.
+    Any,
+}
+
 type Calling<'a> = BoxFuture<'a, Result<Bytes, Failure>>;
 
 pub(crate) type RangeCalls = Entities<String, RangeCall>;
@@ -147,8 +156,20 @@ impl Shared {
         request: &impl Serialize,
         timeout: Duration,
     ) -> Result<R, Failure> {
-        let calling = self.call_encoded(range, service, encode(request)?, timeout);
+        let calling = self.call_encoded(range, service, Access::Any, encode(request)?, timeout);
         decode(range, &calling.await?)
+    }
+
+    /// Calls a service that only reads, once.
+    pub(crate) async fn read_range_within<R: DeserializeOwned>(
+        &self,
+        range: Range,
+        service: &str,
+        request: &impl Serialize,
+        timeout: Duration,
+    ) -> Result<R, Failure> {
+        let reading = self.call_encoded(range, service, Access::Read, encode(request)?, timeout);
+        decode(range, &reading.await?)
     }
 
     /// Calls a service that only reads, and repeats that if the range moves or loses its owner,
@@ -191,6 +212,7 @@ impl Shared {
         &'a self,
         range: Range,
         service: &'a str,
+        access: Access,
         request: Bytes,
         timeout: Duration,
     ) -> Calling<'a> {
@@ -201,7 +223,18 @@ impl Shared {
                 request,
                 reply,
             };
-            let ask = Box::pin(async move { calls.ask(&range.key(), call).timeout(timeout).await });
+            let ask = Box::pin(async move {
+                let arrival = Instant::now();
+                let deadline = deadline(timeout);
+                let reply = calls.ask(&range.key(), call).timeout(timeout).await?;
+                if access == Access::Read
+                    && reply.is_ok()
+                    && let Some(confirming) = self.agreement.confirm_reply(arrival, deadline)
+                {
+                    confirming.await?;
+                }
+                Ok(reply)
+            });
             let reply = self.home.run(ask, || Err(AskError::Disconnected)).await;
             let reply = reply.map_err(|error| RangeError::unanswered(range, error))?;
             Ok(reply.map_err(|error| RangeError::new(range, error))?)
@@ -230,7 +263,8 @@ impl Shared {
             loop {
                 let failover = self.agreement.failover(range);
                 let left = deadline.saturating_duration_since(Instant::now());
-                let calling = self.call_encoded(range, service, request.clone(), left);
+                let calling =
+                    self.call_encoded(range, service, Access::Read, request.clone(), left);
                 match select(calling, failover).await {
                     Either::Left((Err(error), _)) if may_pass(&error) => {}
                     Either::Left((result, _)) => return result,
@@ -246,8 +280,13 @@ impl Shared {
             let started = Instant::now();
             let mut failures = 0;
             loop {
-                let calling =
-                    self.call_encoded(range, service, request.clone(), NOTIFY_ATTEMPT_TIMEOUT);
+                let calling = self.call_encoded(
+                    range,
+                    service,
+                    Access::Any,
+                    request.clone(),
+                    NOTIFY_ATTEMPT_TIMEOUT,
+                );
                 match calling.await {
                     Err(_) if started.elapsed() < NOTIFY_TOTAL_TIMEOUT => {}
                     result => return result,

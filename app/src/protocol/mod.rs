@@ -36,6 +36,7 @@ mod idempotency_key;
 pub(crate) mod inspection;
 pub mod key_parts;
 mod keys;
+mod known_types;
 mod lanes;
 mod lineage;
 mod origin;
@@ -49,6 +50,7 @@ mod remote;
 #[cfg(feature = "cluster")]
 pub(crate) mod replicas;
 mod request;
+mod retrier;
 mod selection;
 mod senders;
 mod service;
@@ -72,6 +74,7 @@ pub use self::{
 };
 pub(crate) use self::{
     call_id::*, cause_id::*, causes::*, compact::*, decoders::*, encoding::*, holds::*, keys::*,
-    lanes::*, lineage::*, origin::*, outline::*, progress::*, queues::*, records::*, refusal::*,
-    remote::*, request::*, senders::*, service::*, suspect::*, timer::*, timer_names::*, trace::*,
+    known_types::*, lanes::*, lineage::*, origin::*, outline::*, progress::*, queues::*,
+    records::*, refusal::*, remote::*, request::*, retrier::*, senders::*, service::*, suspect::*,
+    timer::*, timer_names::*, trace::*,
 };

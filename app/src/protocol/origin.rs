@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CallAttempt, CauseId, Cron, Lineage, Progress, Trace};
+use super::{CallAttempt, CauseId, Cron, Lineage, Progress, Retrier, Trace};
 
 /// Why a command must take effect only once. It travels with the request as CBOR. A later version
 /// can add fields, and a node refuses a variant that it does not know.
@@ -18,6 +18,9 @@ pub(crate) enum Origin {
         /// The name of the operator who makes the call, for the entity's history.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         operator: Option<Box<str>>,
+        /// The work that makes the call, and may repeat it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        retrier: Option<Retrier>,
         /// The deadline on the caller's wall clock. It must remain the last field.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         deadline_ms: Option<u64>,

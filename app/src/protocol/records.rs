@@ -7,7 +7,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use treewarden_persistence::actor::CodecError;
 
-use super::{Awaited, COMPACT, CauseId, Envelope, Progress, Record, Recurring, Trace};
+use super::{Awaited, COMPACT, CauseId, Envelope, Progress, Record, Recurring, Retrier, Trace};
 
 pub(crate) const RECEIPTS: &str = "received";
 pub(crate) const IDEMPOTENCY: &str = "idempotency";
@@ -115,6 +115,9 @@ pub(crate) struct Replied {
     /// The [outline](mod@super::outline) of the command. Stored records can lack it.
     #[serde(default, skip_serializing_if = "Bytes::is_empty")]
     pub(crate) outline: Bytes,
+    /// The work that has made the call. The key does not expire while that work is pending.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) retrier: Option<Retrier>,
 }
 
 impl Record for Replied {

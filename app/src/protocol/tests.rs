@@ -35,6 +35,7 @@ fn host_recognizes_deliveries_and_the_attempts_of_one_request() {
             key: key.into(),
             window: 1,
             operator: None,
+            retrier: None,
             deadline_ms: Some(deadline_ms << 40),
         }))
     };
@@ -298,6 +299,7 @@ fn short_names_are_read_without_decoding_their_record() {
             command,
             reply,
             outline,
+            retrier: None,
         };
         let expected = (length < 256).then_some((&*replied.entity, &*replied.key));
         assert_eq!(names_in(&replied.encode()), expected);

@@ -20,7 +20,12 @@ use treewarden_runtime::{Failure, MessageContext, Panic};
 
 use super::{EntityType, Supervision, stopping};
 use crate::node::{AnyEntity, Shared};
-use crate::protocol::{Origin, Refusal, command_name};
+use crate::protocol::{Origin, Refusal, Retrier, command_name};
+
+tokio::task_local! {
+    /// The work that repeats the handler or the outside call that is being polled.
+    pub(crate) static RETRIER: Option<Retrier>;
+}
 
 /// What has sent a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -179,6 +184,7 @@ pub(crate) struct Running<'a> {
     span: Span,
     /// The context of the handler's calls, if its span is part of a trace.
     traced: Option<MessageContext>,
+    retrier: Option<Retrier>,
 }
 
 impl<'a> Running<'a> {
@@ -189,6 +195,7 @@ impl<'a> Running<'a> {
     pub(crate) fn start(
         shared: &'a Shared,
         command: Command,
+        origin: Option<&Origin>,
         handler: Handler<'a>,
     ) -> Result<Self, Refusal> {
         let supervision = shared.get::<Supervision>();
@@ -200,6 +207,7 @@ impl<'a> Running<'a> {
         let entity_type = &supervision.types[name];
         let since = Instant::now();
         let (span, traced) = span(name, &command);
+        let retrier = origin.and_then(|origin| Retrier::of_command(origin, command.entity.key()));
 
         // An entity runs one handler at a time, so its address identifies the entry.
         let handlers = &entity_type.handlers;
@@ -225,6 +233,7 @@ impl<'a> Running<'a> {
             timer: None,
             span,
             traced,
+            retrier,
         })
     }
 
@@ -236,6 +245,7 @@ impl<'a> Running<'a> {
             Some(context) => std::pin::pin!(context.clone().scope(handler)).poll(cx),
             None => handler.poll(cx),
         };
+        let poll = || RETRIER.sync_scope(self.retrier, poll);
         let (polled, is_interrupted) =
             stopping::in_handler(|| catch_unwind(AssertUnwindSafe(poll)));
         drop(entered);

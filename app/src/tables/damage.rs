@@ -17,7 +17,8 @@ use crate::base::{Range, read_failure};
 use crate::node::Shared;
 use crate::protocol::command_history::COMMANDS;
 use crate::protocol::{
-    CALLS, IDEMPOTENCY, KeyAges, LEVEL_3, QueueKind, RECEIPTS, Record, outbox_of_dead_letters,
+    CALLS, IDEMPOTENCY, KeyAges, KnownTypes, LEVEL_3, QueueKind, RECEIPTS, Record,
+    outbox_of_dead_letters,
 };
 
 /// The pause between two attempts to repair the journals of a store.
@@ -145,6 +146,10 @@ pub(crate) async fn repair(
         ("key-digests", _) => state.key_index.rewrite().await?,
         // The ages of the idempotency keys start again, so the keys are kept for longer.
         (KeyAges::NAME, _) => drop(put(KeyAges::NAME, &KeyAges::default().encode()).await?),
+        // The next start records its entity types again.
+        (KnownTypes::NAME, _) => {
+            put(KnownTypes::NAME, &KnownTypes::default().encode()).await?;
+        }
         ("holds", _) => state.holds.rewrite(may_lose).await?,
         ("read-model-reset", _) => drop(put(name, &[]).await?),
         _ if name.starts_with(COMMANDS) => maintenance::delete_to(&journal, last).await?,

@@ -8,8 +8,10 @@ use treewarden_base::join::try_join_all;
 use treewarden_persistence::{AppendError, Expected, Journal, NewEvent};
 use treewarden_runtime::Failure;
 
+use super::keys::renewal::renew;
 use super::{Followed, Messaging, RangeState, Receipts};
 use crate::base::DELAY_MAX;
+use crate::node::Shared;
 use crate::protocol::{KeyAges, Received, Record};
 
 /// Keys age in steps. The steps start this short, so that a process that often restarts still saves
@@ -21,8 +23,8 @@ const EXPIRY_STEP_MAX: Duration = Duration::from_secs(600);
 const RECEIPTS_MAX: u64 = 2048;
 
 /// Indexes the keys of a range, and deletes them as they expire. It returns only after an error.
-pub(crate) async fn expire(state: &RangeState, messaging: &Messaging) -> Failure {
-    let Err(error) = try_expire(state, messaging).await;
+pub(crate) async fn expire(state: &RangeState, shared: &Shared) -> Failure {
+    let Err(error) = try_expire(state, shared).await;
     error
 }
 
@@ -30,7 +32,8 @@ pub(crate) async fn expire(state: &RangeState, messaging: &Messaging) -> Failure
 ///
 /// [`KeyAges`] has the ages of the keys by their sequence numbers, and is stored so that the next
 /// owner continues with them. During a step, full blocks of new keys move from memory to the index.
-async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infallible, Failure> {
+async fn try_expire(state: &RangeState, shared: &Shared) -> Result<Infallible, Failure> {
+    let messaging = shared.get::<Messaging>();
     let retention = messaging.retention.min(DELAY_MAX);
     let now = || messaging.key_clock();
     let keys = &state.keys;
@@ -71,7 +74,8 @@ async fn try_expire(state: &RangeState, messaging: &Messaging) -> Result<Infalli
         }
         ages.advance((now() - observed).as_millis() as u64);
         if let Some(expired) = ages.take_expired(retention.as_millis() as u64) {
-            state.key_index.expire(expired).await?;
+            let deletable = Box::pin(renew(shared, state, expired)).await?;
+            state.key_index.expire(deletable).await?;
         }
 
         let record = ages.encode();

@@ -61,6 +61,7 @@ pub(crate) fn install(wiring: &mut Wiring, messaging: &Arc<Messaging>) {
         state.holds.change(|holds| holds.apply(&verdict));
         state.holds.save().await
     });
+    keys::renewal::serve(wiring);
     if let Some(child) = wiring.deployment.suspects_child(start_warning_peers) {
         wiring.add_child(StartOrder::Suspects, child);
     }

@@ -462,7 +462,7 @@ impl Recorder {
                     reply.len()
                 )));
             }
-            Some(Origin::Call { key, .. }) => {
+            Some(Origin::Call { key, retrier, .. }) => {
                 let replied = Replied {
                     entity: entity.into(),
                     outline: outline(command, names, &key),
@@ -470,6 +470,7 @@ impl Recorder {
                     at_ms: now_ms,
                     command: fingerprint(command),
                     reply: reply.clone(),
+                    retrier,
                 };
                 let record = replied.encode();
                 writes.add(&state.keys, writer, replied, Replied::NAME, record);

@@ -5,6 +5,7 @@ mod by_hand;
 mod commands;
 mod configuration;
 mod costs;
+mod defaults;
 mod deletion;
 mod deployments;
 mod disks;

@@ -32,6 +32,10 @@ impl Peers {
     }
 
     async fn follow_level(self: Arc<Self>) {
+        // A node that does not learn the level takes no ranges, as a refused release must not.
+        self.announce_level().await;
+        self.until_types_are_admitted().await;
+
         loop {
             self.announce_level().await;
             match self.check_level().await {

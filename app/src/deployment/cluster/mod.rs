@@ -5,6 +5,7 @@ mod capacity;
 mod clocks;
 mod database_access;
 mod disks;
+mod entity_types;
 mod formats;
 mod gossip;
 mod peers;
@@ -12,7 +13,7 @@ mod probation;
 mod reports;
 mod suspects;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use treewarden_cluster::node::ConsensusSettings;
@@ -32,8 +33,9 @@ use super::replicas::{self, Replica};
 use super::{StartOrder, Wiring};
 use crate::base::backups::restore_source;
 use crate::base::data_dir::{self, DataDir, Mode};
-use crate::base::{AppConfig, AppError};
+use crate::base::{AppConfig, AppError, add_check};
 use crate::node::{Disk, Shared, disk};
+use crate::protocol::KnownTypes;
 
 const REPLICAS: usize = 3;
 /// The Raft log keeps about three files, although a checkpoint soon makes their entries obsolete.
@@ -250,7 +252,9 @@ impl Cluster {
             formats: config.formats.clone(),
             has_data,
             announced: Arc::default(),
+            types: Default::default(),
         });
+        add_check(system, &peers, Peers::type_problems);
         gossip.attach(&peers);
 
         children.extend(replica.map(|replica| replica.child(peers.sharding.clone())));
@@ -267,6 +271,10 @@ impl Cluster {
     pub(super) fn shared(&self, system: &System, config: &AppConfig) -> Arc<Shared> {
         let agreement = ClusterAgreement(Arc::downgrade(&self.peers));
         Shared::new(system, config, peers::PROFILE, Arc::new(agreement))
+    }
+
+    pub(super) fn declared_types(&self) -> &OnceLock<KnownTypes> {
+        &self.peers.types.declared
     }
 
     /// The children stop in reverse, so ranges move away while the volumes still serve.

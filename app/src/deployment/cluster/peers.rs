@@ -11,6 +11,7 @@ use treewarden_runtime::Failure;
 use treewarden_sharding::{Authority, Sharding};
 use treewarden_volumes::Volumes;
 
+use super::entity_types::ReleaseTypes;
 use crate::base::{Formats, Layout, Range};
 use crate::node::{Agreement, Profile, Shared, TURN_MAX};
 use crate::protocol::Suspect;
@@ -28,6 +29,7 @@ pub(crate) struct Peers {
     /// Whether the database has stores. The service is then not new, even if its Raft store is.
     pub(super) has_data: bool,
     pub(super) announced: Arc<Announced>,
+    pub(super) types: ReleaseTypes,
 }
 
 impl Peers {

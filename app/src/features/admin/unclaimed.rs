@@ -8,11 +8,11 @@ use std::sync::{Arc, Mutex, Weak};
 
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::actor::cbor::internal::unknown_fields;
-use treewarden_persistence::{ReadError, Scan, Store};
 use treewarden_runtime::{HealthProblem, MetricFamily};
 
 use crate::base::{add_check, add_metrics};
 use crate::deployment::Wiring;
+use crate::deployment::entity_types::stored_types;
 
 const REMEDY: &str = "its data is kept but cannot be reached; restore the type's name, or declare \
     it with App::retire_entities";
@@ -80,20 +80,6 @@ pub(crate) fn install(wiring: &mut Wiring, claimed: Vec<&'static str>) {
                 std::future::pending().await
             }
         });
-}
-
-/// Returns the entity types in a store, with one lookup for each.
-async fn stored_types(store: &Store) -> Result<Vec<String>, ReadError> {
-    // The name of a type starts with a lower-case letter, and those of other journals with `$`.
-    let mut scan = Scan::prefix("", 1).after("a");
-    let mut types = Vec::new();
-    while let Some(journal) = store.scan(scan.clone()).await?.pop() {
-        let name = journal.split('/').next().unwrap_or_default();
-        // `0` is the character after `/`.
-        scan = scan.after(&format!("{name}0"));
-        types.push(name.to_owned());
-    }
-    Ok(types)
 }
 
 fn fields_metric(app: &str) -> MetricFamily {

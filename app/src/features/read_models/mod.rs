@@ -21,6 +21,7 @@ pub(crate) mod view;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use futures_util::future::{Either, select};
 use treewarden_persistence::Store;
 use treewarden_persistence::follow::{Follow, ProjectionOptions};
 use treewarden_runtime::Failure;
@@ -162,12 +163,15 @@ impl ReadModels {
                     follow.clone(),
                     move || Guarded(shared_target.clone().projection(), guard.clone()),
                 );
-                let listed = running.insert(ranges, target, handle);
+                let listed = running.insert(ranges, target.clone(), handle);
                 let run = Box::pin(run);
                 async move {
                     // The part stays in the registry until this guard is dropped with the future.
                     let _listed = listed;
-                    run.await;
+                    // The upkeep can end, but the read model ends only with its projection.
+                    if let Either::Right(((), run)) = select(run, target.upkeep()).await {
+                        run.await;
+                    }
                     Ok(())
                 }
             });

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use tokio::sync::watch;
 use tokio::time::timeout;
 use treewarden_persistence::follow::{Projection, ProjectionHandle};
@@ -21,6 +22,11 @@ pub(super) trait Target: Send + Sync + 'static {
     type Projection: Projection + Steps;
 
     fn projection(self: Arc<Self>) -> Self::Projection;
+
+    /// Returns the work that runs once beside the projection.
+    fn upkeep(&self) -> BoxFuture<'_, ()> {
+        Box::pin(std::future::ready(()))
+    }
 
     /// Announces the rebuild that the next reset belongs to. All stores get the same ID.
     fn expect_rebuild(&self, _id: i64) {}

@@ -201,7 +201,7 @@ async fn fetch(
             }
         }
 
-        let call = (hub.shared).call_range_within(range, READ, &request, failures.timeout());
+        let call = (hub.shared).read_range_within(range, READ, &request, failures.timeout());
         // The box keeps the many requests that wait for a permit small.
         match Box::pin(call).await {
             // Other entities of the store can still be read, so they get the permit.

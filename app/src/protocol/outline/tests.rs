@@ -92,6 +92,7 @@ fn record(command: &Json) -> Replied {
         command: fingerprint(&bytes(command)),
         reply: Bytes::new(),
         outline: outline(&bytes(command), &NAMES, "k"),
+        retrier: None,
     }
 }
 

@@ -507,6 +507,7 @@ mod tests {
                 command,
                 reply,
                 outline,
+                retrier: None,
             }
             .encode()
         };

@@ -3,6 +3,7 @@
 
 mod filter;
 mod index;
+pub(super) mod renewal;
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;

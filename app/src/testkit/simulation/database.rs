@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::SetOnce;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
 use treewarden_persistence::rows::{MemoryRows, RowOptions};
@@ -144,6 +144,7 @@ pub(super) fn simulated_schema(url: &str, name: &str) -> Option<Arc<dyn Schema>>
         world: World::current()?,
         schema: format!("{url} {name}"),
         known: Arc::default(),
+        single_epoch: Arc::default(),
     }))
 }
 
@@ -152,6 +153,8 @@ pub(super) struct Connection {
     pub(super) world: Arc<World>,
     schema: String,
     known: Arc<Mutex<(Timeline, ServiceStatus)>>,
+    /// The epoch in which this process has last claimed the store of a single process.
+    pub(super) single_epoch: Arc<Mutex<Option<Epoch>>>,
 }
 
 /// A timeline as one process knows it.
@@ -267,7 +270,16 @@ impl Schema for Connection {
     }
 
     fn check(&self) -> StorageFuture<'_, ()> {
-        self.request(|_, _| ())
+        Box::pin(async move {
+            let started = Instant::now().into_std();
+            let epoch_of_single = |stores: &mut Stores, _: &Timeline| Some(stores.get("")?.epoch);
+            let found = self.request(epoch_of_single).await?;
+            if let Some(own) = *self.single_epoch.locked() {
+                let (_, status) = &mut *self.known.locked();
+                status.note_successor(found > Some(own), started);
+            }
+            Ok(())
+        })
     }
 
     fn accept_promotion(&self) -> StorageFuture<'_, ()> {

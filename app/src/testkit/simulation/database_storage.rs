@@ -176,6 +176,9 @@ impl Storage for DatabaseStorage {
             self.is_copy = store
                 .settled_in
                 .is_some_and(|settled_in| settled_in != timeline.number);
+            if self.handle.name.is_empty() {
+                *self.handle.connection.single_epoch.locked() = Some(store.epoch);
+            }
             Ok(*self.handle.epoch.locked().insert(store.epoch))
         })
     }

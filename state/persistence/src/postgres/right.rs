@@ -52,6 +52,12 @@ pub(super) struct Right {
 }
 
 impl Right {
+    /// Returns whether this is a later claim of another process than the one that has `own`. The
+    /// stamp identifies a claim of that process whose response has not arrived.
+    pub(super) fn succeeds(self, own: Self) -> bool {
+        self.epoch > own.epoch && self.stamp != own.stamp
+    }
+
     /// Explains why the store has another stamp, given the epoch that it has now.
     pub(super) fn superseded(self, found: i64) -> Failure {
         let Self { epoch, .. } = self;

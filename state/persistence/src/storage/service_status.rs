@@ -1,5 +1,7 @@
 //! [`ServiceStatus`], which a simulated database reports too.
 
+use std::time::Instant;
+
 /// What a process has learned about its schema. Not part of the public API.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default)]
@@ -9,6 +11,10 @@ pub struct ServiceStatus {
     pub timeline: Option<u64>,
     /// Why this process must not use the schema.
     pub refusal: Option<String>,
+    /// Whether another process has claimed the store of this single process.
+    pub has_successor: bool,
+    /// The start of the last check that has found no successor of this single process.
+    pub without_successor_at: Option<Instant>,
     /// How often the database was replaced, whether or not commits were lost.
     pub replacements: u64,
     /// How often the database has lost commits of this process.
@@ -19,4 +25,14 @@ pub struct ServiceStatus {
     pub has_unanswered_requests: bool,
     /// Why a request has been waiting for more than ten seconds.
     pub delay: Option<String>,
+}
+
+impl ServiceStatus {
+    /// Records the result of a check for a successor, whose query was sent after `started`.
+    pub fn note_successor(&mut self, has_successor: bool, started: Instant) {
+        self.has_successor = has_successor;
+        if !has_successor {
+            self.without_successor_at = self.without_successor_at.max(Some(started));
+        }
+    }
 }

@@ -56,7 +56,8 @@ impl Journals {
         {
             expected.extend(entries(std::slice::from_ref(index), row.as_ref())?);
         }
-        self.has_entries(&expected).await
+        let expected = Vec::from_iter(expected);
+        Ok(self.missing_entries(&expected).await?.is_empty())
     }
 
     /// Describes the first row that an index has set aside.

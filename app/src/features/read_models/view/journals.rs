@@ -105,12 +105,45 @@ impl Journals {
         self.store.journal([&self.entry_prefix, entry].concat())
     }
 
-    pub(super) async fn has_entries(&self, entries: &BTreeSet<String>) -> Result<bool, Failure> {
-        let names: Vec<_> = entries
-            .iter()
-            .map(|entry| Arc::from(format!("{}{entry}", self.entry_prefix)))
-            .collect();
-        Ok(self.store.states(names).await?.iter().all(Option::is_some))
+    /// Returns those of the entries that are not stored.
+    pub(super) async fn missing_entries(&self, entries: &[String]) -> Result<Vec<String>, Failure> {
+        let mut missing = Vec::new();
+        for entries in entries.chunks(PAGE) {
+            let name = |entry| Arc::from(format!("{}{entry}", self.entry_prefix));
+            let names: Vec<_> = entries.iter().map(name).collect();
+            for (entry, state) in entries.iter().zip(self.store.states(names).await?) {
+                if state.is_none() {
+                    missing.push(entry.clone());
+                }
+            }
+        }
+        Ok(missing)
+    }
+
+    /// Adds the missing entries of rows, and deletes outdated entries.
+    pub(super) async fn repair(
+        &self,
+        missing: &[(RowData, BTreeSet<String>)],
+        outdated: &[String],
+    ) -> Result<(), Failure> {
+        let mut transaction = self.store.transaction();
+        for entry in outdated {
+            transaction = transaction.delete(&self.entry(entry), Expected::Any);
+        }
+
+        // The entries of many rows can be larger than one transaction.
+        let mut writes = 0;
+        for (row, entries) in missing {
+            transaction = self.add_entries(transaction, row, entries)?;
+            writes += entries.len();
+            if writes >= PAGE {
+                transaction.commit().await?;
+                transaction = self.store.transaction();
+                writes = 0;
+            }
+        }
+        transaction.commit().await?;
+        Ok(())
     }
 
     pub(super) fn write(
@@ -237,7 +270,7 @@ impl Journals {
         Ok(merge.finish().0)
     }
 
-    async fn ids_in(
+    pub(super) async fn ids_in(
         &self,
         range: Range,
         after: Option<String>,

@@ -6,6 +6,7 @@ mod journals;
 
 mod projection;
 mod query;
+mod repair;
 pub(super) mod selection;
 
 mod table;
@@ -55,6 +56,7 @@ impl ReadModels {
         let version = options.version;
         let indexes = Indexes::default();
         let defined = indexes.clone();
+        let pacing = Arc::<tokio::sync::Mutex<()>>::default();
 
         // This closure runs when a store is opened, so it sees the indexes that are added to the
         // view after this function has returned.
@@ -65,6 +67,7 @@ impl ReadModels {
                 name.clone(),
                 version,
                 defined.locked().clone(),
+                pacing.clone(),
             ),
             update: update.clone(),
         };

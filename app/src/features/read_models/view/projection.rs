@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::TryStreamExt;
+use futures_util::future::BoxFuture;
 use treewarden_persistence::actor::{Model, Stored};
 use treewarden_persistence::follow::{
     BatchTooLarge, Change, Cursor, FollowError, Followed, Projection, Undecoded,
@@ -37,6 +38,10 @@ impl<E: DurableEntity, Row: Stored + 'static> Target for ViewTarget<E, Row> {
 
     fn projection(self: Arc<Self>) -> Self::Projection {
         ViewProjection(self)
+    }
+
+    fn upkeep(&self) -> BoxFuture<'_, ()> {
+        self.table.repair_indexes()
     }
 }
 

@@ -3,7 +3,8 @@
 //! The [`Checkpoint`] commits with the rows and their index entries. A row counts only if it has the
 //! checkpoint's *generation*, a random number, so a reset takes effect with one write.
 //!
-//! Only the projection writes. Queries run concurrently with it.
+//! Only the projection and the [repair](super::repair) of indexes write, one at a time. Queries run
+//! concurrently with them.
 
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -11,6 +12,7 @@ use std::time::Duration;
 
 use futures_util::stream::BoxStream;
 use futures_util::{StreamExt, TryStreamExt};
+use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 use treewarden_base::random::fresh_seed;
 use treewarden_base::sync::MutexExt;
@@ -33,11 +35,17 @@ const CHECK_EVERY: Duration = Duration::from_millis(100);
 const READ_MAX: Duration = Duration::from_secs(1);
 
 pub(super) struct Table {
-    journals: Journals,
+    pub(super) journals: Journals,
     version: u32,
     pub(super) indexes: Vec<Definition>,
     checkpoint: Journal,
     state: Mutex<State>,
+    /// It is held while rows or entries are written.
+    pub(super) writing: tokio::sync::Mutex<()>,
+    /// It is notified if another release may have written the entries of an index.
+    pub(super) has_inherited_indexes: Notify,
+    /// The tables of one view share it, to limit the rate of their repairs.
+    pub(super) pacing: Arc<tokio::sync::Mutex<()>>,
 }
 
 #[derive(Default)]
@@ -60,6 +68,7 @@ impl Table {
         name: Arc<str>,
         version: u32,
         mut indexes: Vec<Definition>,
+        pacing: Arc<tokio::sync::Mutex<()>>,
     ) -> Self {
         indexes.sort_by(|a, b| a.name.cmp(&b.name));
         Self {
@@ -68,7 +77,22 @@ impl Table {
             version,
             indexes,
             state: Mutex::default(),
+            writing: Default::default(),
+            has_inherited_indexes: Notify::new(),
+            pacing,
         }
+    }
+
+    /// Returns the name of the view's journal in this store.
+    pub(super) fn name(&self) -> &str {
+        self.checkpoint.name()
+    }
+
+    /// Returns the generation of the rows, unless they are being reset or an index is being built.
+    pub(super) fn indexed_generation(&self) -> Option<u64> {
+        let state = self.state.locked();
+        let is_indexed = state.indexes == Some(self.index_names());
+        state.generation.filter(|_| is_indexed)
     }
 
     pub(super) fn is_in(&self, store: &Store) -> bool {
@@ -89,6 +113,8 @@ impl Table {
     /// Loads the checkpoint, makes the indexes agree with those of this program, and returns the
     /// cursor from which the projection continues.
     pub(super) async fn resume(&self) -> Result<Cursor, Failure> {
+        let _writing = self.writing.lock().await;
+
         // A commit of the previous instance may still be pending, and the empty commit waits for
         // it.
         if self.state.locked().generation.is_some() {
@@ -111,6 +137,10 @@ impl Table {
             .filter(|checkpoint| checkpoint.version == self.version)
         {
             Box::pin(self.drop_changed_indexes(checkpoint)).await;
+            let kept = checkpoint.indexes.as_deref().unwrap_or_default();
+            if self.indexes.iter().any(|index| kept.contains(&index.name)) {
+                self.has_inherited_indexes.notify_one();
+            }
         }
 
         // This precedes the reindexing, so that the rows and the unchanged indexes can be queried
@@ -144,7 +174,7 @@ impl Table {
             {
                 tracing::info!(
                     target: "treewarden::app",
-                    view = &**self.checkpoint.name(), index = index.name,
+                    view = self.name(), index = index.name,
                     "rebuilding an index, because its function has changed"
                 );
                 kept.retain(|name| *name != index.name);
@@ -152,7 +182,7 @@ impl Table {
         }
     }
 
-    async fn find_aside(&self) {
+    pub(super) async fn find_aside(&self) {
         let Some(generation) = self.state.locked().generation else {
             return;
         };
@@ -209,6 +239,7 @@ impl Table {
     }
 
     pub(super) async fn reset(&self) -> Result<(), Failure> {
+        let _writing = self.writing.lock().await;
         *self.state.locked() = State::default();
         let checkpoint = self.checkpoint(fresh_seed(), &Cursor::start(), false);
         self.save(self.transaction(), &checkpoint).await?;
@@ -237,6 +268,7 @@ impl Table {
         cursor: &Cursor,
         is_built: bool,
     ) -> Result<(), Failure> {
+        let _writing = self.writing.lock().await;
         let generation = self.generation();
         let mut transaction = self.transaction();
         let affects_aside = changes.iter().any(RowChange::affects_aside);

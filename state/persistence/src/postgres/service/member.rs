@@ -101,9 +101,12 @@ impl Member {
         let select = format!("SELECT epoch, stamp FROM {row} FOR UPDATE");
         for found in client.query_typed(&select, &[]).await? {
             let epoch: i64 = found.try_get(0)?;
-            let found_stamp: i64 = found.try_get(1)?;
+            let found = Right {
+                epoch,
+                stamp: found.try_get(1)?,
+            };
             if let Some(own) = &mut self.service.0.state.locked().own_claim {
-                if epoch > own.epoch && found_stamp != own.stamp {
+                if found.succeeds(*own) {
                     return Err(own.superseded(epoch));
                 }
                 *own = Right { epoch, stamp };

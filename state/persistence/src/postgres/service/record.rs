@@ -365,6 +365,17 @@ impl<'a> Tables<'a> {
         Ok(rights)
     }
 
+    /// Returns the right of the only store of tables with format 1.
+    pub(super) async fn right_of_format_1(&self) -> Result<Option<Right>, Failure> {
+        let select = format!("SELECT epoch, stamp FROM {}.store", self.schema);
+        let Some(row) = self.client.query_typed_opt(&select, &[]).await? else {
+            return Ok(None);
+        };
+        let epoch = row.try_get(0)?;
+        let stamp = row.try_get(1)?;
+        Ok(Some(Right { epoch, stamp }))
+    }
+
     /// Returns the server's epoch and stamp of each store, and the length of the file of its last
     /// acknowledged append. The results have the order of `stores`.
     pub(super) async fn find(

@@ -15,6 +15,7 @@ use super::owner::{Owner, Relation};
 use super::record::{Cause, Guard, Place, RECORD, Tables};
 use crate::postgres::failure::Failure;
 use crate::postgres::format1::transaction;
+use crate::postgres::right::Right;
 use crate::postgres::schema::Format;
 use crate::storage::StorageErrorKind::{self, Failed, Fenced};
 
@@ -432,16 +433,22 @@ impl Service {
         client: &tokio_postgres::Client,
         guard: &Guard,
     ) -> Result<bool, Failure> {
+        let started = Instant::now();
+        let tables = Tables::of(client, &self.link);
+
         // The guard for format 1 has no condition, so only a change of the format invalidates it.
         let Some(condition) = &guard.instance else {
-            return Ok(self.link.schema.format(client).await? == Some(Format::One));
+            let is_current = self.link.schema.format(client).await? == Some(Format::One);
+            if is_current {
+                self.check_for_successor(tables.right_of_format_1().await?, started);
+            }
+            return Ok(is_current);
         };
 
         // The result has every claim that was acknowledged before the query.
         let epoch_of = |claim: &Tracked| claim.acknowledged.locked().right.epoch;
         let claims = self.state.locked().claims.clone();
         let epochs: Vec<_> = claims.values().map(|claim| epoch_of(claim)).collect();
-        let tables = Tables::of(client, &self.link);
         let rights = tables.rights(condition).await?;
 
         // The record's stamp is the timeline. If the condition is false, there are no rows at all.
@@ -455,9 +462,10 @@ impl Service {
             tables.answer_challenge().await?;
         }
 
+        self.check_for_successor(rights.get("").copied(), started);
         for ((name, claim), epoch_before_query) in claims.iter().zip(epochs) {
             // A single process exits when it is fenced. If it did so while idle, its restart would
-            // fence its successor during a deployment.
+            // fence its successor during a deployment. It therefore only stops its replies.
             if name.is_empty() {
                 continue;
             }
@@ -474,5 +482,17 @@ impl Service {
             }
         }
         Ok(true)
+    }
+
+    /// Records whether another process has claimed the store of a single process. `found` is the
+    /// right of that store, from a query that was sent after `started`.
+    fn check_for_successor(&self, found: Option<Right>, started: Instant) {
+        let mut state = self.state.locked();
+        if let Some(own) = state.own_claim {
+            let has_successor = found.is_some_and(|found| found.succeeds(own));
+            state
+                .status
+                .note_successor(has_successor, started.into_std());
+        }
     }
 }

@@ -1,0 +1,226 @@
+//! Work that is retried for days takes effect once, and in order.
+
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+
+use treewarden::runtime::ActionOrder;
+
+use super::*;
+
+/// The mail provider.
+#[derive(Default)]
+pub(super) struct Outside {
+    pub(super) is_down: AtomicBool,
+    pub(super) received: Mutex<Vec<String>>,
+}
+
+impl Outside {
+    pub(super) fn send(&self, text: &str) -> Result<(), std::io::Error> {
+        if self.is_down.load(Relaxed) {
+            return Err(std::io::ErrorKind::ConnectionRefused.into());
+        }
+        self.received.lock().unwrap().push(text.into());
+        Ok(())
+    }
+}
+
+/// Its delivery charges an account, and then sends a receipt.
+#[derive(Serialize, Deserialize, Stored)]
+#[stored(name = "invoice", version = 1)]
+struct Invoice;
+
+#[derive(Serialize, Deserialize, Stored)]
+#[stored(name = "news", version = 1)]
+pub(super) struct News(pub(super) String);
+
+/// The kinds of work that the app retries.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+enum Work {
+    Activity,
+    Step,
+    Delivery,
+    Message,
+    Request,
+    Timer,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, Stored)]
+#[stored(name = "order", version = 1)]
+struct Order;
+
+#[treewarden::entity(name = "orders", key = u64)]
+impl Order {
+    pub fn pay(&self, cx: &mut Context<Self>, work: Work) {
+        let charging = cx.myself().charge();
+        match work {
+            Work::Activity => cx.activity("charge", charge, PAYER, OrderClient::ended),
+            Work::Step => cx.activity("charge", charge_in_a_step, (), OrderClient::ended),
+            Work::Delivery => cx.deliver(Invoice),
+            Work::Message => cx.send(charging),
+            Work::Request => cx.request(charging, OrderClient::ended),
+            Work::Timer => cx.timer("charge", SECOND, charging),
+        }
+    }
+
+    pub async fn charge(&self, cx: &mut Context<Self>) {
+        let charging = cx.of::<Account>(PAYER).add(-100);
+        charging.idempotency_key("order").await.unwrap();
+        if cx.resource::<Arc<Outside>>().send("receipt").is_err() {
+            // The timeout of the handler fails this attempt.
+            std::future::pending().await
+        }
+    }
+
+    pub fn ended(&self, _outcome: Outcome<()>) {}
+
+    pub fn announce(&self, cx: &mut Context<Self>, news: String) {
+        cx.deliver_in_order(News(news));
+    }
+}
+
+const PAYER: u64 = 1;
+
+pub(super) async fn charge(cx: ActivityContext, payer: u64) -> Result<(), ActivityError> {
+    let charging = cx.of::<Account>(payer).add(-100);
+    charging.idempotency_key(cx.idempotency_key()).await?;
+    Ok(cx.resource::<Arc<Outside>>().send("receipt")?)
+}
+
+async fn charge_in_a_step(cx: ActivityContext, (): ()) -> Result<(), ActivityError> {
+    let step = cx.step("charge", async |key| {
+        let charging = cx.of::<Account>(PAYER).add(-100);
+        charging.idempotency_key(format!("{key}/1")).await?;
+        cx.resource::<Arc<Outside>>().send("receipt")?;
+        Ok::<_, ActivityError>(())
+    });
+    step.await
+}
+
+type Shop = (Entities<Order>, Entities<Account>);
+
+/// Starts a shop whose mail provider is down.
+async fn start(builder: TestClusterBuilder) -> (Cluster, Arc<Outside>) {
+    let outside = Arc::new(Outside::default());
+    outside.is_down.store(true, Relaxed);
+    let provided = outside.clone();
+    let cluster = builder.start(move |app| -> Result<Handles, Failure> {
+        let accounts = app.entities::<Account>()?;
+        app.provide(provided.clone());
+
+        // The guides prescribe this option for a payment.
+        let forever = ActivityOptions::new().retry_forever();
+        app.activity_with("charge", forever.clone(), charge)?;
+        app.activity_with("charge-in-a-step", forever, charge_in_a_step)?;
+
+        let outside = provided.clone();
+        let payer = accounts.of(PAYER);
+        app.outbox::<Invoice>("invoices", async move |delivery| {
+            payer.add(-100).idempotency_key(delivery.key).await?;
+            outside.send("receipt").map_err(NotDelivered::permanent)
+        })?;
+
+        let outside = provided.clone();
+        app.outbox::<News>("news", async move |delivery| {
+            Ok(outside.send(&delivery.message.0)?)
+        })?;
+        Ok(Box::new((app.entities::<Order>()?, accounts)))
+    });
+    (cluster.await.unwrap(), outside)
+}
+
+async fn act(cluster: &Cluster, path: &str, verb: &str, value: &str) {
+    let mut actions = cluster.system(0).actions_at(path).into_iter();
+    let action = actions.find(|action| action.verb == verb).unwrap();
+    let order = ActionOrder::by("test").value(value);
+    action.act(order).await.unwrap();
+}
+
+fn kept_keys(cluster: &Cluster) -> f64 {
+    let mut families = cluster.system(0).metrics().read();
+    families.retain(|family| family.name == "app_idempotency_keys");
+    families[0].samples.iter().map(|sample| sample.value).sum()
+}
+
+/// The first attempt charges and fails. The work then waits for three days, without an attempt that
+/// could refresh its key. It is paused, or in the case of a delivery it is a dead letter.
+async fn check_charged_once(builder: TestClusterBuilder, work: Work) {
+    let (mut cluster, outside) = start(builder).await;
+    let (orders, _) = handles::<Shop>(&cluster);
+    orders.of(7).pay(work).await.unwrap();
+    sleep(5 * SECOND).await;
+    let paused = match work {
+        Work::Activity => "activity/charge",
+        Work::Step => "activity/charge-in-a-step",
+        _ => "entities/orders",
+    };
+    act(&cluster, "app/test/deliveries", "pause", paused).await;
+
+    cluster.kill(0);
+    cluster.restart(0).await.unwrap();
+    cluster.ready().await;
+    for _ in 0..2 {
+        cluster.advance(36 * HOUR).await;
+    }
+
+    outside.is_down.store(false, Relaxed);
+    act(&cluster, "app/test/deliveries", "resume", paused).await;
+    act(&cluster, "app/test/outbox/invoices", "retry", "").await;
+    sleep(2 * MINUTE).await;
+    assert_eq!(*outside.received.lock().unwrap(), ["receipt"], "{work:?}");
+    let (_, accounts) = handles::<Shop>(&cluster);
+    assert_eq!(accounts.of(PAYER).balance().await, Ok(-100), "{work:?}");
+
+    cluster.advance(2 * DAY).await;
+    assert_eq!(kept_keys(&cluster), 0.0, "the key outlives its {work:?}");
+}
+
+#[test]
+fn key_of_an_activity_lives_as_long_as_the_activity() {
+    for work in [Work::Activity, Work::Step] {
+        simulate_days(async || check_charged_once(TestClusterBuilder::new(1), work).await);
+    }
+}
+
+#[test]
+fn key_of_an_activity_is_kept_by_another_replica() {
+    simulate_days(async || {
+        let replicas = TestClusterBuilder::new(2).cluster_on_postgres(DATABASE);
+        check_charged_once(replicas, Work::Activity).await;
+    });
+}
+
+#[test]
+fn key_of_a_delivery_lives_as_long_as_its_dead_letter() {
+    simulate_days(async || check_charged_once(TestClusterBuilder::new(1), Work::Delivery).await);
+}
+
+#[test]
+fn key_that_a_handler_uses_lives_as_long_as_its_command() {
+    for work in [Work::Message, Work::Request, Work::Timer] {
+        simulate_days(async || check_charged_once(TestClusterBuilder::new(1), work).await);
+    }
+}
+
+#[test]
+fn ordered_outbox_waits_out_an_outage_and_health_reports_it() {
+    simulate_days(async || {
+        let (cluster, outside) = start(TestClusterBuilder::new(1)).await;
+        let order = handles::<Shop>(&cluster).0.of(7);
+        order.announce("created".into()).await.unwrap();
+        order.announce("cancelled".into()).await.unwrap();
+
+        // Each step allows one more attempt, so these exceed the limit of an unordered message.
+        for _ in 0..110 {
+            cluster.advance(20 * MINUTE).await;
+        }
+        let problems = health(&cluster);
+        assert!(problems.contains("app/test/outbox/news"), "{problems}");
+        assert!(!problems.contains("dead letters"), "{problems}");
+        assert!(cluster.system(0).health().is_ready());
+
+        outside.is_down.store(false, Relaxed);
+        cluster.advance(HOUR).await;
+        assert_eq!(*outside.received.lock().unwrap(), ["created", "cancelled"]);
+        assert_eq!(health(&cluster), "[]");
+    });
+}

@@ -1,0 +1,112 @@
+//! The places to which the unknown fields of a stored value return.
+
+use std::collections::HashMap;
+
+use serde_json::{Value, json};
+use treewarden::persistence::actor::cbor;
+
+use super::*;
+
+#[derive(Default, Serialize, Deserialize, Stored)]
+#[stored(name = "cart", version = 2, from(1 = Line), drops("fax"))]
+#[serde(default)]
+struct Cart {
+    #[serde(alias = "first", skip_serializing_if = "Option::is_none")]
+    main: Option<Line>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    list: Vec<Line>,
+    #[serde(skip_serializing_if = "HashMap::is_empty")]
+    map: HashMap<String, Line>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Line {
+    n: u32,
+}
+
+impl From<Line> for Cart {
+    fn from(line: Line) -> Self {
+        Self {
+            main: Some(line),
+            ..Self::default()
+        }
+    }
+}
+
+fn encoded(value: &Value) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    cbor::encode(value, &mut bytes).unwrap();
+    bytes
+}
+
+/// Returns what is stored if `next` is written over `stored`, or `None` if that is refused.
+fn written(version: u32, stored: &Value, next: &Value) -> Option<Value> {
+    let (_, unknown) = Cart::decode_keeping("cart", version, &encoded(stored)).unwrap();
+    let bytes = match unknown {
+        Some(unknown) => unknown.add_to(&encoded(next)).ok()?,
+        None => encoded(next),
+    };
+    Some(cbor::decode(&bytes).unwrap())
+}
+
+#[test]
+fn unknown_field_returns_to_its_place_or_refuses_the_write() {
+    let line = |n: u32| json!({ "n": n });
+    let noted = |n: u32| json!({ "n": n, "note": [n] });
+    let many = |line: &dyn Fn(u32) -> Value| {
+        let lines: HashMap<_, _> = (0..300).map(|n| (n.to_string(), line(n))).collect();
+        json!({ "map": lines })
+    };
+
+    for (stored, next, expected) in [
+        // A name or a key identifies a place, whatever else has changed there.
+        (json!({ "a": 1 }), json!({}), Some(json!({ "a": 1 }))),
+        (
+            json!({ "main": noted(1) }),
+            json!({ "main": line(2) }),
+            Some(json!({ "main": { "n": 2, "note": [1] } })),
+        ),
+        (many(&noted), many(&line), Some(many(&noted))),
+        (json!({ "main": noted(1) }), json!({}), None),
+        (
+            json!({ "map": { "x": noted(1) } }),
+            json!({ "map": { "y": line(1) } }),
+            None,
+        ),
+        // An element can move, but it cannot change or disappear.
+        (
+            json!({ "list": [line(1), noted(2), noted(3)] }),
+            json!({ "list": [line(3), line(4), line(2)] }),
+            Some(json!({ "list": [noted(3), line(4), noted(2)] })),
+        ),
+        (
+            json!({ "list": [noted(1)] }),
+            json!({ "list": [line(2)] }),
+            None,
+        ),
+        (
+            json!({ "list": [line(1), noted(1)] }),
+            json!({ "list": [line(1)] }),
+            None,
+        ),
+        // These fields are declared, empty or known.
+        (
+            json!({ "fax": 1, "b": null, "first": line(1), "list": [], "a": 1 }),
+            json!({}),
+            Some(json!({ "a": 1 })),
+        ),
+        (
+            json!({ "first": noted(1) }),
+            json!({ "main": line(1) }),
+            None,
+        ),
+    ] {
+        assert_eq!(written(2, &stored, &next), expected, "{stored}");
+    }
+
+    // A conversion leaves no place for the fields that the former type has ignored.
+    let next = json!({ "main": line(1) });
+    assert_eq!(written(1, &noted(1), &next), None);
+    let declared = json!({ "n": 1, "fax": 1 });
+    assert_eq!(written(1, &declared, &next), Some(next));
+}
