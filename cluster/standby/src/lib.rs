@@ -35,11 +35,9 @@
 //! apply. A primary that learns of a later one stops at once. So does a primary with synchronous
 //! replication whose standbys have left it for a later one.
 //!
-//! By default, a standby lags by a few milliseconds, and the writes that it lacks are lost with the
-//! primary's machine. With
-//! [`StoreOptions::standby`](treewarden_persistence::StoreOptions::standby), an append is
-//! acknowledged only when a standby has it. No acknowledged write is then lost, provided that this
-//! standby or the primary's disk is reachable at the failover.
+//! An append is acknowledged only when a standby has it, so appends wait while there is none. No
+//! acknowledged write is lost, provided that this standby or the primary's disk is reachable at the
+//! failover. [`Replica::with`] can limit or remove the wait.
 //!
 //! A node that returns with events that no other node has renames its directory, logs an error, and
 //! replicates the store again.

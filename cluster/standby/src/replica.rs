@@ -77,13 +77,16 @@ pub struct Status {
 
 impl Replica {
     /// Creates this node's replica of the store `name`. Nothing else may use `directory`.
+    ///
+    /// Replication is synchronous: an append waits until a standby has it.
     pub fn new(node: Arc<Node>, name: &str, directory: impl Into<PathBuf>) -> Self {
         Self::with(node, name, directory, StoreOptions::new())
     }
 
     /// Like [`new`](Self::new), with the options that apply while this node is the primary.
     ///
-    /// [`StoreOptions::standby`] makes replication synchronous.
+    /// [`StoreOptions::standby`] limits the wait for a standby, and
+    /// [`StoreOptions::asynchronous_standby`] removes it.
     pub fn with(
         node: Arc<Node>,
         name: &str,
@@ -94,7 +97,7 @@ impl Replica {
             node,
             name: name.to_owned(),
             directory: directory.into(),
-            options,
+            options: options.standby_by_default(),
             state: Mutex::new(State::Idle),
             epoch: AtomicU64::new(0),
         };

@@ -2,7 +2,7 @@
 #![allow(missing_docs)]
 
 use std::io::{Seek, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -52,6 +52,12 @@ async fn follow(replica: &Replica) -> Tree {
     supervisor.start(&system).await.unwrap()
 }
 
+/// Creates a replica that can write without a standby, so that a test can make the logs differ.
+fn asynchronous(node: &Arc<Node>, directory: impl Into<PathBuf>) -> Replica {
+    let options = StoreOptions::new().asynchronous_standby();
+    Replica::with(node.clone(), "orders", directory, options)
+}
+
 fn replica_system() -> System {
     System::new("copies")
 }
@@ -94,6 +100,28 @@ async fn manual_failover_keeps_acknowledged_writes_and_fences_the_primary() {
     })
     .await;
     taken_over.close().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn append_waits_for_a_standby_by_default() {
+    let directory = temp_dir();
+    let a = node("a", &[]).await;
+    let b = node("b", &[&a]).await;
+    // Options that do not mention replication keep the default.
+    let options = StoreOptions::new().recoveries(1);
+    let first = Replica::with(a, "orders", directory.path().join("a"), options);
+    let second = Replica::new(b, "orders", directory.path().join("b"));
+    let _first = follow(&first).await;
+
+    let store = first.open(1).await.unwrap();
+    let event = NewEvent::new("number", 1, &[7]);
+    let mut appending = Box::pin(store.journal("numbers").append(Expected::Any, &[event]));
+    let early = tokio::time::timeout(Duration::from_millis(500), &mut appending).await;
+    assert!(early.is_err(), "no standby has the append: {early:?}");
+
+    let _second = follow(&second).await;
+    soon(appending).await.unwrap();
+    assert_eq!(numbers(&second.open(2).await.unwrap()).await, [7]);
 }
 
 /// An actor that appends numbers to a store, and returns all of them on request.
@@ -243,8 +271,8 @@ async fn failover_is_refused_without_data_that_another_replica_has() {
     let [one, two] = ["a", "b"].map(|name| directory.path().join(name));
     let a = node("a", &[]).await;
     let b = node("b", &[&a]).await;
-    let first = Replica::new(a.clone(), "orders", &one);
-    let second = Replica::new(b.clone(), "orders", &two);
+    let first = asynchronous(&a, &one);
+    let second = asynchronous(&b, &two);
     let _following = follow(&first).await;
     let store = first.open(1).await.unwrap();
     append(&store, 0).await;
@@ -269,7 +297,7 @@ async fn three(directory: &TempDir) -> ([Arc<Node>; 3], [Replica; 3]) {
     let b = node("b", &[&a]).await;
     let c = node("c", &[&a]).await;
     let replicas = [(&a, "a"), (&b, "b"), (&c, "c")]
-        .map(|(node, name)| Replica::new(node.clone(), "orders", directory.path().join(name)));
+        .map(|(node, name)| asynchronous(node, directory.path().join(name)));
     ([a, b, c], replicas)
 }
 

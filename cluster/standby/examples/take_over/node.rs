@@ -79,7 +79,7 @@ async fn serve(settings: Settings) -> Outcome {
         // With `None`, a write waits for a standby without a time limit.
         options.standby(None)
     } else {
-        options
+        options.asynchronous_standby()
     };
     let replica = Replica::with(node, "orders", settings.directory, options);
     let app = Supervisor::one_for_one("app");

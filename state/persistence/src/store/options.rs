@@ -43,7 +43,8 @@ pub struct StoreOptions {
     scrub_rate: u64,
     is_inline: bool,
     is_internal: bool,
-    copies: Waiting,
+    /// `None` until the program has chosen.
+    copies: Option<Waiting>,
     token: Option<Token>,
     budget: Option<CompactionBudget>,
     index_cache: Option<IndexCache>,
@@ -61,7 +62,7 @@ impl Default for StoreOptions {
             scrub_rate: 4 << 20,
             is_inline: false,
             is_internal: false,
-            copies: Waiting::No,
+            copies: None,
             token: None,
             budget: None,
             index_cache: None,
@@ -144,7 +145,22 @@ impl StoreOptions {
     /// One of several replicas is enough, because the replica that takes over first fetches missing
     /// entries from the others.
     pub fn standby(mut self, alone_after: impl Into<Option<Duration>>) -> Self {
-        self.copies = Waiting::Yes(alone_after.into());
+        self.copies = Some(Waiting::Yes(alone_after.into()));
+        self
+    }
+
+    /// Acknowledges an append without waiting for a [standby replica](crate::standby). A failover
+    /// then loses the acknowledged appends that no replica has.
+    pub fn asynchronous_standby(mut self) -> Self {
+        self.copies = Some(Waiting::No);
+        self
+    }
+
+    /// Waits for a standby indefinitely, unless the program has chosen another mode. Not part of the
+    /// public API.
+    #[doc(hidden)]
+    pub fn standby_by_default(mut self) -> Self {
+        self.copies.get_or_insert(Waiting::Yes(None));
         self
     }
 
@@ -329,7 +345,8 @@ impl StoreOptions {
         // can also wait for a standby. `copies` tracks that wait.
         let (durable, watching) = watch::channel(engine.position());
         let written = watch::Sender::new(engine.position());
-        let copies = Arc::new(Copies::new(self.copies, queue.clone(), durable.clone()));
+        let waiting = self.copies.unwrap_or_default();
+        let copies = Arc::new(Copies::new(waiting, queue.clone(), durable.clone()));
         let fence = Arc::new(OnceLock::new());
 
         // An inline store has no background work: it tidies during its calls, and never scrubs.
