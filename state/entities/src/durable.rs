@@ -10,7 +10,7 @@ use treewarden_persistence::actor::{
     EventSourced, Host, Persistent, PersistentOptions, Release, StateStored, Whole,
 };
 use treewarden_runtime::plumbing::guest::Travelling;
-use treewarden_runtime::{Context, Failure, FailureHandle, Init};
+use treewarden_runtime::{ActorId, Context, Failure, FailureHandle, Init};
 
 use crate::actors::WholeActor;
 use crate::key::{Key, ShardId};
@@ -41,6 +41,8 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     /// has durable `Timers`, or if a handler uses the timers, monitors, streams, tasks or stash of
     /// [`Effects::context`](treewarden_persistence::actor::Effects::context). An entity whose
     /// restart after a crash has failed also gets a task.
+    ///
+    /// An entity is not passivated while it waits for a durable timer.
     ///
     /// # Examples
     ///
@@ -289,6 +291,10 @@ impl<A: EventSourced> Driver<Persistent<A>> for InHost {
 
     fn has_store_failed(&self, actor: &Persistent<A>) -> bool {
         actor.store().has_failed()
+    }
+
+    fn has_durable_timers(&self, actor: &Persistent<A>, id: ActorId) -> bool {
+        actor.store().has_timers_of(id)
     }
 
     fn report_to(&self, actor: &mut Persistent<A>, incarnation: FailureHandle<A::Msg>) {

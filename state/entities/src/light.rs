@@ -59,6 +59,11 @@ pub(crate) trait Driver<A: Actor>: Sync {
         false
     }
 
+    /// Returns whether the actor with this ID waits for a durable timer that only it can fire.
+    fn has_durable_timers(&self, _actor: &A, _id: ActorId) -> bool {
+        false
+    }
+
     /// Returns whether crashes count toward a limit. If not, a crash only passivates the entity, so
     /// that bad messages cannot take it away from other senders.
     fn limits_crashes(&self) -> bool {

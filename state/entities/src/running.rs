@@ -22,6 +22,7 @@ use crate::cycle::as_entity;
 use crate::failures::{Failures, Recovery, is_outage};
 use crate::host::{Control, HostMessage};
 use crate::key::{self, Key};
+use crate::light::Driver;
 use crate::restarter::{Phase, Restarter};
 use crate::watched::{Activity, Watched};
 
@@ -56,7 +57,7 @@ impl<M: Send + 'static> Running<M> {
         let id = DetachedAddress::<M>::new_id(cx.system());
         let address = DetachedAddress::new(cx.system(), id, cx.path());
         let mut running = Self::new(&address, Phase::Starting, Failures::default(), cx);
-        running.spawn(recipe, address, None, cx);
+        running.spawn(recipe, None, address, None, cx);
         running.host.start();
         let phase = running
             .phase
@@ -80,6 +81,7 @@ impl<M: Send + 'static> Running<M> {
         cx: &EntityContext<WholeActor<K, A>>,
     ) -> Self {
         let running = Self::new(&address, Phase::Running, failures, cx);
+        let driver = Some(recipe.driver());
         match resumed {
             Resumed::Running {
                 actor,
@@ -88,10 +90,10 @@ impl<M: Send + 'static> Running<M> {
             } => {
                 let has_stash = address.context::<A>(Travelling::default()).stashed() > 0;
                 running.activity.resume(has_received, has_stash, heap_bytes);
-                running.spawn(recipe, address, Some(actor), cx);
+                running.spawn(recipe, driver, address, Some(actor), cx);
             }
             Resumed::Failed(reason, recovery) => {
-                running.spawn(recipe, address, None, cx);
+                running.spawn(recipe, driver, address, None, cx);
                 running.restarter.recover(reason, recovery);
             }
         }
@@ -145,6 +147,7 @@ impl<M: Send + 'static> Running<M> {
     fn spawn<K: Key, A: Actor<Msg = M>>(
         &self,
         recipe: &Arc<Recipe<K, A>>,
+        driver: Option<&'static dyn Driver<A>>,
         address: DetachedAddress<M>,
         actor: Option<A>,
         cx: &EntityContext<WholeActor<K, A>>,
@@ -155,7 +158,11 @@ impl<M: Send + 'static> Running<M> {
             actor,
             activity: activity.clone(),
             memory_of,
+            driver,
         });
+        if let Some(running) = &running {
+            running.note_timers(self.actor.id());
+        }
 
         let recipe = recipe.clone();
         let key = cx.key.clone();
@@ -171,6 +178,7 @@ impl<M: Send + 'static> Running<M> {
                     actor,
                     activity,
                     memory_of,
+                    driver,
                 }))
             }
         };

@@ -8,10 +8,12 @@ use futures_util::future::select;
 use tokio::sync::{Notify, oneshot};
 use treewarden_runtime::plumbing::guest::{self, Travelling};
 use treewarden_runtime::{
-    Actor, ActorRef, Context, DeadLetterReason, ExitReason, MessageContext, Receipt, TellError,
+    Actor, ActorId, ActorRef, Context, DeadLetterReason, ExitReason, MessageContext, Receipt,
+    TellError,
 };
 
 use crate::cycle::as_entity;
+use crate::light::Driver;
 use crate::ticket::Ticket;
 
 /// The state that an entity shares with the incarnations of its actor.
@@ -20,6 +22,9 @@ pub(crate) struct Activity {
     /// The guest number of the entity.
     entity: usize,
     is_busy: AtomicBool,
+    /// Whether the actor waits for a durable timer. It outlasts a crash, because the next
+    /// incarnation loads the same timers.
+    has_durable_timers: AtomicBool,
     /// Whether the current incarnation has received a message.
     has_received: AtomicBool,
     /// Whether the current incarnation asked to stop while it started.
@@ -51,9 +56,10 @@ impl Activity {
         self.entity
     }
 
-    /// Returns whether the actor is in a handler or has stashed messages.
+    /// Returns whether the actor is in a handler, has stashed messages, or waits for a durable timer.
     pub(crate) fn is_busy(&self) -> bool {
-        self.is_busy.load(Ordering::Relaxed)
+        // A handler records its timers before it clears `is_busy`.
+        self.is_busy.load(Ordering::Acquire) || self.has_durable_timers.load(Ordering::Relaxed)
     }
 
     pub(crate) fn has_received(&self) -> bool {
@@ -116,18 +122,29 @@ impl Activity {
     }
 
     fn set_busy(&self, is_busy: bool) {
-        self.is_busy.store(is_busy, Ordering::Relaxed);
+        self.is_busy.store(is_busy, Ordering::Release);
     }
 }
 
 /// One incarnation of the actor.
-pub(crate) struct Watched<A> {
+pub(crate) struct Watched<A: Actor> {
     pub(crate) actor: A,
     pub(crate) activity: Arc<Activity>,
     pub(crate) memory_of: Option<fn(&A) -> usize>,
+    /// It is set for a persistent actor.
+    pub(crate) driver: Option<&'static dyn Driver<A>>,
 }
 
-impl<A> Watched<A> {
+impl<A: Actor> Watched<A> {
+    /// Records whether the actor, which has this ID, waits for a durable timer.
+    pub(crate) fn note_timers(&self, id: ActorId) {
+        if let Some(driver) = self.driver {
+            let has_timers = driver.has_durable_timers(&self.actor, id);
+            let flag = &self.activity.has_durable_timers;
+            flag.store(has_timers, Ordering::Relaxed);
+        }
+    }
+
     fn weigh(&self) {
         if let Some(memory_of) = self.memory_of {
             let bytes = memory_of(&self.actor);
@@ -148,6 +165,7 @@ impl<A: Actor> Actor for Watched<A> {
         activity
             .stopped_at_start
             .store(is_stopping, Ordering::Relaxed);
+        self.note_timers(cx.id());
         self.weigh();
         Ok(())
     }
@@ -167,6 +185,10 @@ impl<A: Actor> Actor for Watched<A> {
         activity.set_busy(true);
         let entity = activity.entity;
         let handled = as_entity(entity, pin!(self.actor.handle(msg, &mut cx.wrapped()))).await;
+        // The changes of a failed handler are not stored, so its timers may still be pending.
+        if handled.is_ok() {
+            self.note_timers(cx.id());
+        }
         activity.set_busy(cx.stashed() > 0);
         self.weigh();
         if handled.is_ok() {
@@ -189,7 +211,7 @@ impl<A: Actor> Actor for Watched<A> {
     }
 }
 
-impl<A> Drop for Watched<A> {
+impl<A: Actor> Drop for Watched<A> {
     fn drop(&mut self) {
         self.activity.set_busy(false);
     }

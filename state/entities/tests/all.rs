@@ -26,3 +26,5 @@ mod sleep;
 mod stored_data;
 mod stragglers;
 mod suspension;
+#[cfg(feature = "persistence")]
+mod timers;

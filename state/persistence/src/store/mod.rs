@@ -16,6 +16,7 @@
 //! | `validity` | whether state that was read from this opening is still valid |
 //! | `figures` | the metrics of a store |
 //! | `users` | the running actors that use each journal |
+//! | `timer_owners` | the running actors that have durable timers |
 //! | `queue` | the queue of pending writes |
 //! | `gathering` | whether a group commit waits for more appends (pure) |
 //! | `writer` | the task that writes |
@@ -44,6 +45,8 @@ mod scan;
 mod scrubber;
 pub(crate) mod shared;
 mod tidier;
+#[cfg(feature = "actors")]
+pub(crate) mod timer_owners;
 mod transaction;
 #[cfg(feature = "actors")]
 mod users;
@@ -146,6 +149,8 @@ pub(crate) struct Inner {
     memberships: Mutex<Vec<crate::group::Membership<figures::Registered>>>,
     #[cfg(feature = "actors")]
     pub(crate) users: users::JournalUsers,
+    #[cfg(feature = "actors")]
+    pub(crate) timer_owners: timer_owners::TimerOwners,
     mode: Mode,
 }
 

@@ -404,6 +404,8 @@ impl StoreOptions {
             memberships: Mutex::default(),
             #[cfg(feature = "actors")]
             users: super::users::JournalUsers::default(),
+            #[cfg(feature = "actors")]
+            timer_owners: super::timer_owners::TimerOwners::default(),
             mode,
         };
         let store = Store {

@@ -11,10 +11,11 @@ use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep_until};
 use treewarden_base::task::erased;
-use treewarden_runtime::ActorRef;
+use treewarden_runtime::{ActorId, ActorRef};
 
 use super::error::TimersError;
 use super::schedule::{Firing, Now, Schedule};
+use crate::store::timer_owners::LoadedTimers;
 use crate::{Journal, Store};
 use treewarden_base::{clock, sync::MutexExt};
 
@@ -28,6 +29,7 @@ pub struct Timers<M> {
     pub(super) journal: Journal,
     pub(super) shared: Arc<Shared>,
     actor: ActorRef<M>,
+    owner: ActorId,
     message: fn(Due) -> M,
     wall_clock: fn() -> SystemTime,
     task: Option<Task>,
@@ -114,11 +116,14 @@ impl<M: Send + 'static> Timers<M> {
         let mut timers = Self {
             journal,
             shared: Arc::default(),
+            owner: actor.id(),
             actor,
             message,
             wall_clock,
             task: None,
         };
+        let owners = &store.inner.timer_owners;
+        owners.add(timers.owner, timers.shared.clone());
 
         // Each event has all timers, so only the last one is read.
         let last = timers.journal.last_sequence();
@@ -176,6 +181,19 @@ impl<M: Send + 'static> Timers<M> {
             let notifying = notify_when_due(shared, actor, self.message);
             self.task = Some(Task(tokio::spawn(erased(notifying))));
         }
+    }
+}
+
+impl<M> Drop for Timers<M> {
+    fn drop(&mut self) {
+        let owners = &self.journal.store().inner.timer_owners;
+        owners.remove(self.owner, &*self.shared);
+    }
+}
+
+impl LoadedTimers for Shared {
+    fn is_any_set(&self) -> bool {
+        !self.schedule().is_empty()
     }
 }
 
