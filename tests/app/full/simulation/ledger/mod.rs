@@ -6,7 +6,8 @@
 //!   A call that races with a deletion takes effect either before or after it.
 //!   A reply precedes the later messages of its sender, and no call starts after its deadline.
 //! - Each run also checks one of the [duties]: bulk operations, fairness, broadcasts and rollouts.
-//! - Half of the runs upgrade their formats during the faults, and an operator pauses work in half.
+//! - Half of the runs have no setting but their storage. The others take backups, and most of them
+//!   upgrade their formats during the faults. An operator pauses work in half of all runs.
 //! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
 //!   overloaded entity keeps serving.
 //! - Health: a node reports each long outage and each lasting disk fault, and all reports clear
@@ -147,6 +148,24 @@ async fn start(
         .unwrap()
 }
 
+async fn start_without_settings(
+    nodes: usize,
+    storage: Storage,
+    deliveries: &Deliveries,
+) -> TestCluster<Bank> {
+    Simulation::note("starting without settings");
+    let cluster = TestClusterBuilder::new(nodes);
+    let cluster = match storage {
+        Storage::Disks => cluster,
+        Storage::Database => {
+            cluster.configure(|config| config.database_url("postgres://simulated"))
+        }
+        Storage::Replicas => cluster.cluster_on_postgres("postgres://simulated"),
+    };
+    let starting = cluster.start(bank(deliveries.clone(), Release::first));
+    starting.await.unwrap()
+}
+
 /// Runs the clients beside a few random faults, without the long episodes and checks of [`run`].
 pub(super) async fn run_briefly(nodes: usize, storage: Storage) {
     let backups = temp_dir();
@@ -168,7 +187,12 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     }
     // With a tiny cache, nearly all journals are in index files, which are merged all the time.
     let cache = [1, 4, 16, 128 << 10][Simulation::random(0..4) as usize];
-    let mut cluster = start(nodes, storage, cache, &deliveries, backups.path()).await;
+    let has_settings = Simulation::random(0..2) == 0;
+    let mut cluster = if has_settings {
+        start(nodes, storage, cache, &deliveries, backups.path()).await
+    } else {
+        start_without_settings(nodes, storage, &deliveries).await
+    };
     let clients = Clients::new(cluster.client());
     let mut subscribers = [0, 0, 1].map(|key| Subscriber::new(cluster.client(), key, storage));
     let subscribing = join_all(subscribers.iter_mut().map(async |subscriber| {
@@ -246,6 +270,10 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     check_distant_timers(&mut cluster).await;
     drop(cluster);
 
+    // Without settings, an app takes no backups.
+    if !has_settings {
+        return;
+    }
     let ids = Archive::at(backups.path()).list().await.unwrap();
     assert!(!ids.is_empty(), "no backup has been taken");
     Simulation::note("restoring the newest backup");
