@@ -213,7 +213,8 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
         };
         // A forwarded message may yet set a timer, be stashed or crash the actor, none of which a
         // stopping actor survives. The mailbox is checked first, because a message leaves it before
-        // its handler starts. The timers of a persistent actor do not keep it active.
+        // its handler starts. Of the timers of a persistent actor, only the durable ones keep it
+        // active, through `is_busy`.
         running.host.queue_depth() > 0
             || running.activity.is_busy()
             || self.recipe.driver.is_none() && running.host.has_timers()
