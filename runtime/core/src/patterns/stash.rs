@@ -12,7 +12,7 @@ use std::fmt;
 use treewarden_base::plural::counted;
 
 use crate::actor::Actor;
-use crate::actor::cell::{Cell, command};
+use crate::actor::cell::{Cell, TaskResults, command};
 use crate::actor::context::Context;
 use crate::actor::reference::AddressState;
 use crate::base::dead_letter_reason::DeadLetterReason;
@@ -187,14 +187,6 @@ impl<A: Actor> Context<A> {
             0
         }
     }
-}
-
-/// What becomes of the task results that an incarnation has not handled.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum TaskResults {
-    Discard,
-    /// The next incarnation handles them.
-    Keep,
 }
 
 /// The stash of an address.

@@ -12,7 +12,7 @@ use std::{
 };
 
 use super::{
-    Cell,
+    Cell, TaskResults,
     address::{Phase, host_in},
     command,
     serve_guard::ServeGuard,
@@ -30,7 +30,6 @@ use crate::{
     base::id::ActorId,
     failure::exit::ExitReason,
     message::scope,
-    patterns::stash::TaskResults,
     system::{System, task_of},
 };
 

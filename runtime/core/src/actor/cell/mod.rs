@@ -79,6 +79,7 @@ pub(crate) mod stream_gate;
 pub(crate) mod thread;
 pub(crate) mod watched;
 
+pub(crate) use self::recycling::TaskResults;
 use std::{
     any::type_name,
     collections::VecDeque,

@@ -24,6 +24,14 @@ use crate::actor::host::RecyclingStep;
 /// The longest time for which recycling keeps an actor from handling messages.
 const PAUSE_MAX: Duration = Duration::from_secs(3);
 
+/// What becomes of the task results that an incarnation has not handled.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TaskResults {
+    Discard,
+    /// The next incarnation handles them.
+    Keep,
+}
+
 /// The next action of an actor that has been asked to recycle.
 pub(super) enum Step {
     /// Handle a message as usual.

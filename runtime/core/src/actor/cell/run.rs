@@ -13,7 +13,7 @@ use std::{
 };
 
 use super::{
-    Cell, Core,
+    Cell, Core, TaskResults,
     address::{Address, Phase},
     finish::is_drained,
     guarded::{Ended, Guarded, probed},
@@ -40,7 +40,6 @@ use crate::{
         panics::{Owner, contain},
     },
     message::{scope, suspect::Suspect},
-    patterns::stash::TaskResults,
 };
 
 /// Serves an address until it ends or [rests](super::address), as its [`Phase`] then shows. After a

@@ -9,7 +9,7 @@ use std::{
 use tokio::runtime::Handle;
 use treewarden_base::sync::MutexExt;
 
-use super::{Cell, address::host, starter::Factory, thread};
+use super::{Cell, TaskResults, address::host, starter::Factory, thread};
 use crate::{
     actor::{
         Actor,
@@ -19,7 +19,6 @@ use crate::{
     },
     failure::exit::ExitReason,
     message::suspect::Suspect,
-    patterns::stash::TaskResults,
 };
 
 /// The run loops own this value, so the factory's captures are dropped where the address ends and
