@@ -1,6 +1,6 @@
 //! The places to which the unknown fields of a stored value return.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use serde_json::{Value, json};
 use treewarden::persistence::actor::cbor;
@@ -92,8 +92,8 @@ fn unknown_field_returns_to_its_place_or_refuses_the_write() {
         // These fields are declared, empty or known.
         (
             json!({ "fax": 1, "b": null, "first": line(1), "list": [], "a": 1 }),
-            json!({}),
-            Some(json!({ "a": 1 })),
+            json!({ "main": line(2) }),
+            Some(json!({ "main": line(2), "a": 1 })),
         ),
         (
             json!({ "first": noted(1) }),
@@ -109,4 +109,71 @@ fn unknown_field_returns_to_its_place_or_refuses_the_write() {
     assert_eq!(written(1, &noted(1), &next), None);
     let declared = json!({ "n": 1, "fax": 1 });
     assert_eq!(written(1, &declared, &next), Some(next));
+}
+
+#[derive(Default, Serialize, Deserialize, Stored)]
+#[stored(name = "order", version = 1)]
+#[serde(default)]
+struct Order {
+    name: String,
+    email: Option<String>,
+    status: Status,
+    tags: HashSet<Tag>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(tag = "is")]
+enum Status {
+    #[default]
+    Open,
+    Paid {
+        cents: u32,
+    },
+    Refunded {
+        cents: u32,
+    },
+}
+
+#[derive(PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Tag {
+    n: u32,
+}
+
+/// Returns what is stored after `change`, or `None` if the write is refused.
+fn changed(stored: &Value, change: fn(&mut Order)) -> Option<Value> {
+    let (mut order, unknown) = Order::decode_keeping("order", 1, &encoded(stored)).unwrap();
+    change(&mut order);
+    let mut bytes = Vec::new();
+    cbor::encode(&order, &mut bytes).unwrap();
+    let merged = unknown.unwrap().add_to(&bytes).ok()?;
+    Some(cbor::decode(&merged).unwrap())
+}
+
+#[test]
+fn renamed_field_is_never_stored_under_both_names() {
+    let stored = json!({ "name": "a", "mail": "m" });
+    let renamed = changed(&stored, |order| order.name = "b".into());
+    assert_eq!(renamed, Some(json!({ "name": "b", "mail": "m" })));
+    assert_eq!(changed(&stored, |it| it.email = Some("e".into())), None);
+}
+
+#[test]
+fn unknown_field_stays_with_its_variant() {
+    let stored = json!({ "status": { "is": "Paid", "cents": 1, "by": "card" } });
+    let paid = changed(&stored, |order| order.status = Status::Paid { cents: 2 });
+    assert_eq!(paid.unwrap()["status"]["by"], "card");
+
+    let refund = |order: &mut Order| order.status = Status::Refunded { cents: 1 };
+    assert_eq!(changed(&stored, refund), None);
+    assert_eq!(changed(&stored, |order| order.status = Status::Open), None);
+}
+
+#[test]
+fn elements_of_a_set_keep_their_unknown_fields() {
+    let tags: Vec<_> = (0..50).map(|n| json!({ "n": n, "twice": 2 * n })).collect();
+    let written = changed(&json!({ "tags": tags }), |order| order.name = "b".into());
+
+    let mut found = written.unwrap()["tags"].as_array().unwrap().clone();
+    found.sort_by_key(|tag| tag["n"].as_u64());
+    assert_eq!(found, tags);
 }

@@ -89,6 +89,22 @@ impl<'a> Item<'a> {
         [start, &parts.concat(), end].concat()
     }
 
+    /// Like [`canonical`](Self::canonical), without the entries of a map that `shape` lacks.
+    pub(super) fn canonical_within(self, shape: Self) -> Vec<u8> {
+        if !self.is_map() || !shape.is_map() {
+            return self.canonical();
+        }
+        let own: BTreeMap<_, _> = self.entries().collect();
+        let entry = |(key, shape): (Self, Self)| {
+            let value = own.get(&key).unwrap_or(&shape);
+            [key.0, &value.canonical_within(shape)].concat()
+        };
+        let mut parts: Vec<_> = shape.entries().map(entry).collect();
+        parts.sort();
+        let (start, end) = shape.delimiters();
+        [start, &parts.concat(), end].concat()
+    }
+
     /// Adds `step` to the count of each map key, at any depth.
     pub(super) fn count_keys(self, counts: &mut HashMap<Item<'a>, i64>, step: i64) {
         for (at, child) in self.children().enumerate() {

@@ -4,9 +4,13 @@
 //! of a list has no name, and its position changes with the list, so only its known content
 //! identifies it. If the place is gone or cannot be identified, the write is refused.
 //!
+//! A field belongs to one variant of an enum, and may be the new name of a field that this release
+//! has. The map around it must therefore keep its keys and its tag.
+//!
 //! An accepted write keeps every place, so the fields of one recovery serve all later writes.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 
 use super::items::{Item, put_map_header};
 use super::unknown::{DigestOf, Verdicts, is_declared, path_part};
@@ -21,16 +25,51 @@ struct Kept {
 }
 
 enum Places {
-    Map {
-        /// The encoded keys and values of the map's own unknown fields.
-        fields: Vec<(Vec<u8>, Vec<u8>)>,
-        /// The known entries that have unknown fields, by their encoded keys.
-        entries: BTreeMap<Vec<u8>, Kept>,
-    },
+    Map(MapPlaces),
     /// All elements, each with the canonical encoding of its known content.
     List(Vec<(Vec<u8>, Option<Kept>)>),
     /// The value has no certain counterpart in this release's encoding.
     Unidentified,
+}
+
+struct MapPlaces {
+    /// The encoded keys and values of the map's own unknown fields.
+    fields: Vec<(Vec<u8>, Vec<u8>)>,
+    /// The known entries that have unknown fields, by their encoded keys.
+    entries: BTreeMap<Vec<u8>, Kept>,
+    /// The known keys beside `fields`. A key that was not stored has the canonical encoding of its
+    /// default. It is not written, because a release with `#[serde(alias)]` would see it twice.
+    known: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    /// The first value, if it can be the tag of an enum.
+    tag: Option<Vec<u8>>,
+}
+
+/// An encoding to which the unknown fields are being added.
+#[derive(Default)]
+struct Merged {
+    bytes: Vec<u8>,
+    /// The positions of the possible tags that have changed.
+    changed_tags: Vec<Range<usize>>,
+}
+
+impl Merged {
+    /// Returns whether the value has changed a variant. Unlike free text, a tag cannot be any text.
+    fn has_other_variant(&self, digest_of: DigestOf) -> bool {
+        const ANY_TEXT: &[u8] = b"\x61?";
+        if self.changed_tags.is_empty() {
+            return false;
+        }
+
+        let mut probe = Vec::new();
+        let mut copied = 0;
+        for tag in &self.changed_tags {
+            probe.extend_from_slice(&self.bytes[copied..tag.start]);
+            probe.extend_from_slice(ANY_TEXT);
+            copied = tag.end;
+        }
+        probe.extend_from_slice(&self.bytes[copied..]);
+        digest_of(&probe).is_none()
+    }
 }
 
 /// Returns the fields of `stored` that its decoded value, encoded as `current`, has ignored.
@@ -52,18 +91,21 @@ pub(super) fn keep(
     let kept = collector.collect(Item(stored), Item(current))?;
 
     Some(UnknownFields::new(move |encoded| {
-        let mut merged = Vec::with_capacity(encoded.len());
+        let mut merged = Merged::default();
         let adding = kept.add_to(Item(encoded), &mut merged);
         adding.map_err(|field| would_lose(name, field))?;
+        if merged.has_other_variant(digest_of) {
+            return Err(would_lose(name, &kept.example));
+        }
 
         // The added fields must not change what this release reads, for example by selecting
         // another untagged variant. A value whose digest varies can only be checked to decode.
         let expected = digest_of(encoded);
-        let found = digest_of(&merged);
+        let found = digest_of(&merged.bytes);
         if found.is_none() || (found != expected && digest_of(encoded) == expected) {
             return Err(would_lose(name, &kept.example));
         }
-        Ok(merged)
+        Ok(merged.bytes)
     }))
 }
 
@@ -104,6 +146,7 @@ impl<'a> Collector<'a> {
         let mut example = None;
         let mut fields = Vec::new();
         let mut entries = BTreeMap::new();
+        let mut has_alias = false;
 
         for (key, value) in stored.entries() {
             let counterpart = known.get(&key).copied();
@@ -117,13 +160,14 @@ impl<'a> Collector<'a> {
                     None
                 }
                 // The entry was read through an alias, and is written under another name.
-                None => self
-                    .verdicts
-                    .ignored_within(&self.path)
-                    .map(|example| Kept {
+                None => {
+                    has_alias = true;
+                    let example = self.verdicts.ignored_within(&self.path);
+                    example.map(|example| Kept {
                         example,
                         places: Places::Unidentified,
-                    }),
+                    })
+                }
             };
             self.path.pop();
 
@@ -133,23 +177,48 @@ impl<'a> Collector<'a> {
             }
         }
 
-        Some(Kept {
-            example: example?,
-            places: Places::Map { fields, entries },
-        })
+        let example = example?;
+
+        let stored_keys: BTreeSet<_> = stored.entries().map(|(key, _)| key).collect();
+        let with_default = |(key, value): (Item<'_>, Item<'_>)| {
+            let is_default = !has_alias && !stored_keys.contains(&key);
+            (key.0.to_vec(), is_default.then(|| value.canonical()))
+        };
+        let beside_fields = current.entries().filter(|_| !fields.is_empty());
+
+        // Serde writes a tag first, either before the variant's fields or before one entry for them.
+        let can_have_tag = !fields.is_empty() || count == 2;
+        let first = current.entries().next().map(|(_, value)| value);
+        let tag = first.filter(|value| can_have_tag && value.text().is_some());
+
+        let places = Places::Map(MapPlaces {
+            known: beside_fields.map(with_default).collect(),
+            tag: tag.map(|tag| tag.0.to_vec()),
+            fields,
+            entries,
+        });
+        Some(Kept { example, places })
     }
 
     fn collect_list(&mut self, stored: Item<'a>, current: Item<'a>) -> Option<Kept> {
         let mut counterparts = current.children();
         let mut example = None;
         let mut elements = Vec::new();
+        let by_content: BTreeMap<_, _> =
+            current.children().map(|it| (it.canonical(), it)).collect();
 
         for element in stored.children() {
-            let counterpart = counterparts.next().unwrap_or_default();
+            // A set can have changed the order of its elements.
+            let mut counterpart = counterparts.next().unwrap_or_default();
+            if !element.agrees_with(counterpart)
+                && let Some(moved) = by_content.get(&element.canonical_within(counterpart))
+            {
+                counterpart = *moved;
+            }
+
             let mut kept = self.collect(element, counterpart);
             if let Some(kept) = &mut kept {
                 example.get_or_insert_with(|| kept.example.clone());
-                // A set can have changed the order of its elements.
                 if !element.agrees_with(counterpart) {
                     kept.places = Places::Unidentified;
                 }
@@ -166,10 +235,10 @@ impl<'a> Collector<'a> {
 
 impl Kept {
     /// Appends `value` with the unknown fields, or returns the path of a field that has no place.
-    fn add_to(&self, value: Item<'_>, into: &mut Vec<u8>) -> Result<(), &str> {
+    fn add_to(&self, value: Item<'_>, into: &mut Merged) -> Result<(), &str> {
         match &self.places {
-            Places::Map { fields, entries } if value.is_map() => {
-                add_to_map(fields, entries, value, into)
+            Places::Map(places) if value.is_map() && places.fits(value) => {
+                places.add_to(value, into)
             }
             Places::List(elements) if value.is_list() => add_to_list(elements, value, into),
             _ => Err(&self.example),
@@ -177,42 +246,51 @@ impl Kept {
     }
 }
 
-fn add_to_map<'k>(
-    fields: &[(Vec<u8>, Vec<u8>)],
-    entries: &'k BTreeMap<Vec<u8>, Kept>,
-    map: Item<'_>,
-    into: &mut Vec<u8>,
-) -> Result<(), &'k str> {
-    let written: BTreeMap<_, _> = map.entries().map(|(key, value)| (key.0, value)).collect();
-    for (key, kept) in entries {
-        if !written.contains_key(&**key) {
-            return Err(&kept.example);
-        }
+impl MapPlaces {
+    /// Returns whether `map` still has the places of all fields.
+    fn fits(&self, map: Item<'_>) -> bool {
+        let written: BTreeMap<_, _> = map.entries().map(|(key, value)| (key.0, value)).collect();
+        let is_unchanged = |(key, default): (&Vec<u8>, &Option<Vec<u8>>)| {
+            let value = written.get(&**key);
+            value.is_some_and(|value| default.as_ref().is_none_or(|it| *it == value.canonical()))
+        };
+        let has_same_keys =
+            written.len() == self.known.len() && self.known.iter().all(is_unchanged);
+
+        (self.fields.is_empty() || has_same_keys)
+            && self.entries.keys().all(|key| written.contains_key(&**key))
     }
 
-    // A field that the type writes but never reads has a newer value now.
-    let added = fields
-        .iter()
-        .filter(|(key, _)| !written.contains_key(&**key));
-    put_map_header(map.entries().count() + added.clone().count(), into);
-    for (key, value) in map.entries() {
-        into.extend_from_slice(key.0);
-        match entries.get(key.0) {
-            Some(kept) => kept.add_to(value, into)?,
-            None => into.extend_from_slice(value.0),
+    fn add_to(&self, map: Item<'_>, into: &mut Merged) -> Result<(), &str> {
+        let is_default = |key: &Item<'_>| matches!(self.known.get(key.0), Some(Some(_)));
+        let written: Vec<_> = map.entries().filter(|(key, _)| !is_default(key)).collect();
+        let first_key = map.entries().next().map(|(key, _)| key);
+        put_map_header(written.len() + self.fields.len(), &mut into.bytes);
+
+        for (key, value) in written {
+            into.bytes.extend_from_slice(key.0);
+            let start = into.bytes.len();
+            match self.entries.get(key.0) {
+                Some(kept) => kept.add_to(value, into)?,
+                None => into.bytes.extend_from_slice(value.0),
+            }
+            let has_changed = self.tag.as_ref().is_some_and(|tag| tag != value.0);
+            if Some(key) == first_key && has_changed && value.text().is_some() {
+                into.changed_tags.push(start..into.bytes.len());
+            }
         }
+        for (key, value) in &self.fields {
+            into.bytes.extend_from_slice(key);
+            into.bytes.extend_from_slice(value);
+        }
+        Ok(())
     }
-    for (key, value) in added {
-        into.extend_from_slice(key);
-        into.extend_from_slice(value);
-    }
-    Ok(())
 }
 
 fn add_to_list<'k>(
     elements: &'k [(Vec<u8>, Option<Kept>)],
     list: Item<'_>,
-    into: &mut Vec<u8>,
+    into: &mut Merged,
 ) -> Result<(), &'k str> {
     // Elements with equal content are matched in their order.
     let mut unmatched = BTreeMap::<_, VecDeque<_>>::new();
@@ -221,15 +299,15 @@ fn add_to_list<'k>(
     }
 
     let (start, end) = list.delimiters();
-    into.extend_from_slice(start);
+    into.bytes.extend_from_slice(start);
     for element in list.children() {
         let equal = unmatched.get_mut(&element.canonical());
         match equal.and_then(VecDeque::pop_front) {
             Some(Some(kept)) => kept.add_to(element, into)?,
-            _ => into.extend_from_slice(element.0),
+            _ => into.bytes.extend_from_slice(element.0),
         }
     }
-    into.extend_from_slice(end);
+    into.bytes.extend_from_slice(end);
 
     match unmatched.into_values().flatten().flatten().next() {
         Some(kept) => Err(&kept.example),
