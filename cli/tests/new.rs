@@ -27,6 +27,25 @@ fn new_service_uses_the_git_revision_and_has_no_placeholders() {
 }
 
 #[test]
+fn release_build_of_each_template_checks_for_overflow() {
+    for template in [None, Some("--durable"), Some("--cluster")] {
+        let scratch = temp_dir();
+        let args: Vec<_> = ["shop"].into_iter().chain(template).collect();
+        let written = new(scratch.path(), &args);
+        assert!(written.status.success(), "{written:?}");
+
+        let manifest = fs::read_to_string(scratch.path().join("shop/Cargo.toml")).unwrap();
+        let mut tables = manifest.split("\n[");
+        let profile = tables.find(|table| table.starts_with("profile.release]"));
+        let mut lines = profile.unwrap_or_default().lines();
+        assert!(
+            lines.any(|line| line == "overflow-checks = true"),
+            "{manifest}"
+        );
+    }
+}
+
+#[test]
 fn durable_service_uses_app_and_has_its_own_name() {
     let scratch = temp_dir();
     let written = new(scratch.path(), &["my-shop", "--durable"]);

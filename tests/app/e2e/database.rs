@@ -299,7 +299,7 @@ async fn app_waits_for_the_restore_of_a_dump_and_continues_with_it() {
 }
 
 #[tokio::test]
-async fn outage_is_reported_while_reads_continue_and_writes_wait() {
+async fn outage_is_reported_while_reads_and_writes_wait() {
     let Some(server) = Server::start() else {
         return;
     };
@@ -309,8 +309,12 @@ async fn outage_is_reported_while_reads_continue_and_writes_wait() {
     server.crash();
     let outage = async {
         assert!(is_ready_with(bank.system(0), "PostgreSQL is unavailable").await);
-        assert_eq!(account(1).balance().await, Ok(5));
+        // The last check of the database covers the reads of one more second.
+        let read = || account(1).balance().timeout(Duration::from_millis(100));
+        until_async("reads wait", async || read().await.is_err()).await;
         server.resume();
+        let read = account(1).balance().timeout(Duration::from_secs(600));
+        assert_eq!(read.await, Ok(5));
     };
     let write = account(2).receive(1).timeout(Duration::from_secs(600));
     assert_eq!(tokio::join!(write.into_future(), outage).0, Ok(()));
@@ -374,6 +378,37 @@ async fn refused_login_is_an_outage_whose_cause_health_names() {
     let write = write.timeout(Duration::from_secs(600)).into_future();
     assert_eq!(tokio::join!(write, outage).0, Ok(()));
     until("health is ok", || bank.system(0).health().read().is_empty()).await;
+}
+
+#[tokio::test]
+async fn replaced_process_gives_no_stale_read() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    replace_a_process(&server).await;
+}
+
+#[tokio::test]
+async fn replaced_process_gives_no_stale_read_from_tables_of_format_1() {
+    let Some(server) = Server::start() else {
+        return;
+    };
+    server.sql(&crate::postgres::format1::tables_of_format_1("test"));
+    replace_a_process(&server).await;
+    assert_eq!(server.sql("SELECT format FROM test.store"), "1");
+}
+
+async fn replace_a_process(server: &Server) {
+    let replaced = start(1, server).await;
+    let account = |bank: &Bank| bank.node(0).accounts.of(1_u32);
+    account(&replaced).receive(5).await.unwrap();
+    replaced.node(0).view.caught_up().await.unwrap();
+
+    let successor = start(1, server).await;
+    account(&successor).receive(-5).await.unwrap();
+    account(&replaced).balance().await.unwrap_err();
+    assert!(!is_ready_with(replaced.system(0), "has replaced this one").await);
+    assert_eq!(account(&successor).balance().await, Ok(0));
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use super::server::Server;
 use super::{Session, append, open, payloads, sql_at};
 
 /// Returns the SQL for an empty store, as release 0.1.1 has created it.
-fn tables_of_format_1(schema: &str) -> String {
+pub(crate) fn tables_of_format_1(schema: &str) -> String {
     format!(
         "CREATE SCHEMA {schema};
         CREATE TABLE {schema}.store (

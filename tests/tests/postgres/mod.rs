@@ -6,7 +6,7 @@ mod commits;
 mod connections;
 mod copies;
 mod damage;
-mod format1;
+pub(crate) mod format1;
 mod libpq;
 mod outages;
 mod pooler;

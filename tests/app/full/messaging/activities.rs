@@ -388,7 +388,8 @@ fn next_attempt_has_the_key_and_the_progress_after_a_crash() {
         act(&app, "k", [activity("a", Task::Counts(10))]).await;
         sleep(SECOND * 9 / 2).await;
         crash(&mut app).await;
-        sleep(SECOND).await;
+        // The clock jumps between two writes of the progress, which come once per second.
+        sleep(SECOND * 3 / 2).await;
         app.inject(0, NodeFault::ClockJump(400 * 24 * 3600));
         assert_eq!(outcomes(&app, "k").await, ["a: Done(\"from 4\")"]);
         assert_eq!(outside.attempts(), (2, 1));
