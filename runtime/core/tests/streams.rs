@@ -160,8 +160,14 @@ async fn items_that_a_mailbox_refuses_or_drops_are_dead_letters() {
             .spawn_with(SpawnOptions::new().mailbox(mailbox), Pool::new(&log))
             .expect("no name to clash");
         let gate = Arc::new(Notify::new());
-        pool.tell(attach(stream::iter(1..=5))).await.unwrap();
+        let (begin, has_begun) = oneshot::channel::<()>();
+        let items = stream::once(has_begun).flat_map(|_| stream::iter(1..=5));
+        pool.tell(attach(items)).await.unwrap();
         pool.tell(Msg::Wait(gate.clone())).await.unwrap();
+        settle().await;
+
+        // The items come only when `Wait` has left the mailbox.
+        begin.send(()).unwrap();
         settle().await;
         gate.notify_one();
         settle().await;
