@@ -40,6 +40,10 @@
 #![doc = include_str!("page/dashboard.md")]
 //!
 #![doc = include_str!("http/api.md")]
+//!
+#![doc = include_str!("troubleshooting.md")]
+//!
+#![doc = include_str!("platforms.md")]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 

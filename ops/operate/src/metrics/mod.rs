@@ -4,6 +4,8 @@
 //! first scrape. Series beyond the limit are omitted and counted. Samples with the same name and
 //! labels are summed, except for flags, ratios, durations and states, where the worst value is
 //! used.
+//!
+#![doc = include_str!("names.md")]
 
 mod merge;
 #[cfg(feature = "otlp")]
