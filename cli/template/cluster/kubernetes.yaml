@@ -60,7 +60,13 @@ spec:
         runAsUser: 65532
         runAsGroup: 65532
         seccompProfile: {type: RuntimeDefault}
+      # Any constraint replaces the scheduler's defaults, so the machines need one too.
       topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: __dnsname__}
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
@@ -84,8 +90,6 @@ spec:
                 secretKeyRef: {name: __dnsname__-cluster, key: secret}
             # A network policy must allow TCP and UDP to this port.
             - {name: TREEWARDEN__CLUSTER_SEEDS, value: "__dnsname__-nodes:7946"}
-            # A majority of the replicas, so that pods behind a partition form no second cluster.
-            - {name: TREEWARDEN__CLUSTER_MEMBERS_MIN, value: "2"}
             - name: TREEWARDEN__NODE_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}

@@ -50,7 +50,7 @@ pub enum SecretError {
         characters: usize,
     },
     /// There are more than two secrets.
-    #[error("there are {count} secrets between commas; give one, or two during a rotation")]
+    #[error("there are {count} secrets; give one, or two during a rotation")]
     TooMany {
         /// The number of secrets.
         count: usize,
@@ -67,8 +67,8 @@ impl ClusterSecret {
         Ok(Key::generate().map_err(CertsError::Key)?.to_hex())
     }
 
-    /// Parses one secret, or two with a comma between them. A node uses the first, and accepts peers
-    /// that use either. White space around a secret is ignored.
+    /// Parses one secret, or two with a comma or a line break between them. A node uses the first,
+    /// and accepts peers that use either. White space and quotes around a secret are ignored.
     ///
     /// # Errors
     ///
@@ -78,10 +78,15 @@ impl ClusterSecret {
             characters @ ..CHARACTERS_MIN => Err(SecretError::Short { characters }),
             _ => Ok(secret.to_owned()),
         };
-        let secrets: Vec<&str> = secrets.split(',').map(text::trim).collect();
+
+        // `docker run --env-file` keeps quotes. `$USED,$ACCEPTED` ends with a comma outside of a
+        // rotation.
+        let unquoted = |secret| text::trim(text::trim(secret).trim_matches(['"', '\'']));
+        let mut parts = text::trim(secrets).split([',', '\n']).map(unquoted);
+        let used = parts.next().into_iter();
+        let secrets: Vec<&str> = used.chain(parts.filter(|part| !part.is_empty())).collect();
         match secrets[..] {
-            // The second form is what `$USED,$ACCEPTED` leaves outside of a rotation.
-            [used] | [used, ""] => Ok(Self {
+            [used] => Ok(Self {
                 used: checked(used)?,
                 accepted: None,
             }),
@@ -180,14 +185,32 @@ mod tests {
     }
 
     #[test]
-    fn white_space_and_a_last_comma_do_not_change_the_secret() {
+    fn white_space_quotes_and_a_last_comma_do_not_change_the_secret() {
         let key = |text: &str| ClusterSecret::parse(text).unwrap().keyring("game");
         for text in [
             format!("{SECRET}\r\n"),
             format!("\u{feff} {SECRET}"),
             format!("{SECRET},"),
+            format!("\"{SECRET}\""),
+            format!("'{SECRET}'\n"),
         ] {
             assert!(key(&text).sealing_first().eq(key(SECRET).sealing_first()));
+        }
+    }
+
+    #[test]
+    fn two_secrets_can_be_quoted_or_on_two_lines() {
+        let key = |text: &str| ClusterSecret::parse(text).unwrap().keyring("game");
+        let other = SECRET.to_uppercase();
+        let both = key(&format!("{SECRET},{other}"));
+        for text in [
+            format!("{SECRET}\n{other}\n"),
+            format!("{SECRET}\r\n\r\n{other}\r\n"),
+            format!("{SECRET},\n{other}"),
+            format!("\"{SECRET},{other}\""),
+            format!("'{SECRET}', '{other}'"),
+        ] {
+            assert!(key(&text).sealing_first().eq(both.sealing_first()));
         }
     }
 

@@ -18,7 +18,7 @@ use tokio::{
     task::{JoinSet, coop::unconstrained},
     time::{Instant, timeout},
 };
-use treewarden_base::{join::join_all, sync::MutexExt, task::reporting};
+use treewarden_base::{sync::MutexExt, task::reporting};
 use treewarden_cluster::{Node, groups::Address, remote::RemoteMessage};
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, MessageContext, Reply};
 use treewarden_supervisor::{Backoff, Child, ChildKey, Shutdown, Supervisor, TaskContext, Tree};
@@ -26,6 +26,7 @@ use treewarden_supervisor::{Backoff, Child, ChildKey, Shutdown, Supervisor, Task
 use super::{
     arguments::Arguments,
     kinds::Kinds,
+    margins::{Contacts, Items},
     order::ASK_AGAIN_AFTER,
     pending::{PendingStart, PendingStarts, has_passed},
     placed::{Placed, PlacedChildren},
@@ -135,16 +136,16 @@ pub enum Refusal {
 /// Returns a child that lets other nodes start children of these `kinds` on this node.
 ///
 /// Placed children are supervised in a separate tree with the same name as the host, and stop with
-/// the host. The items of a [controller](super::keeper()) also stop when this node is down or
-/// [cut off](treewarden_cluster::membership::Metadata::is_cut_off), because they are placed again
-/// elsewhere. Children that were [started](super::start()) directly keep running.
+/// the host. The items of a [controller](super::keeper()) also stop when this node loses its majority
+/// or is [cut off](treewarden_cluster::membership::Metadata::is_cut_off), and are killed before they
+/// are placed again elsewhere. Children that were [started](super::start()) directly keep running.
 ///
 /// Like any supervisor, a host starts or stops one child at a time. Other requests wait for a slow
 /// start for half of their timeout, and are then rejected. Behind a slow stop, they can time out.
 /// A slow restart of a child rejects requests to start another child in the same way. A request to
 /// start a child that is already running, starting or queued keeps waiting, and can time out.
 ///
-/// The items of a node that is down also stop one by one, after the current start or stop. A start
+/// An item that is still starting when its node is lost stops only after that start. A start
 /// that never finishes blocks the host, so give a [start timeout](Child::start_timeout) to children
 /// that wait for something when they start.
 pub fn host(name: impl Into<Arc<str>>, node: Arc<Node>, kinds: Kinds) -> Child {
@@ -186,7 +187,12 @@ async fn serve(
 
     let children = SharedChildren::default();
     let stage = starts::publish(&node);
+    let items = Items {
+        tree: tree.clone(),
+        children: children.clone(),
+    };
     let books = Books {
+        contacts: Contacts::new(items.clone()),
         stage: stage.clone(),
         tree: tree.clone(),
         node: Arc::downgrade(&node),
@@ -217,7 +223,7 @@ async fn serve(
     let exit = tokio::select! {
         reason = tree.ended() => Some(format!("the tree of the placement host exited: {reason}")),
         reason = actor.0.closed() => Some(format!("the placement host exited: {reason}")),
-        never = stop_items_when_lost(&node, &books) => match never {},
+        never = stop_items_when_lost(&node, &items, &books) => match never {},
         () = cx.cancelled() => None,
     };
 
@@ -242,7 +248,7 @@ fn is_lost(node: &Node) -> bool {
 }
 
 /// Stops the items of controllers whenever this node is lost.
-async fn stop_items_when_lost(node: &Node, books: &Mutex<Books>) -> Infallible {
+async fn stop_items_when_lost(node: &Node, items: &Items, books: &Mutex<Books>) -> Infallible {
     let mut events = node.events();
     let mut metadata = node.agent().metadata_changes();
     let mut boot = node.id();
@@ -255,7 +261,11 @@ async fn stop_items_when_lost(node: &Node, books: &Mutex<Books>) -> Infallible {
         // The node may have rejoined before this task has seen it down.
         let has_rejoined = std::mem::replace(&mut boot, node.id()) != boot;
         if has_rejoined || has_stopped || is_lost(node) {
-            books.lock().await.stop_items().await;
+            items.stop_all().await;
+
+            // A start that was under way has added its item by the time that it frees the lock.
+            let _books = books.lock().await;
+            items.stop_all().await;
         }
         if has_stopped {
             break;
@@ -485,6 +495,7 @@ struct Books {
     children: SharedChildren,
     stage: watch::Sender<Stage>,
     terms: Terms,
+    contacts: Contacts,
     last_failure: Option<FailedStart>,
 }
 
@@ -529,6 +540,10 @@ impl Books {
         let counts = counts.map_err(|_| busy_with("restarting a child"))?;
         let counts = counts.map_err(|_| Refusal::Draining)?;
 
+        if !self.may_run(&node, &start).await {
+            return Err(Refusal::Draining);
+        }
+
         // The stage precedes the checks, so that a drain either sees this start or prevents it.
         stage.enter(Stage::Starting(start.id.clone()));
 
@@ -551,6 +566,12 @@ impl Books {
         }
 
         let result = self.launch(&node, &start).await;
+
+        // The other items have stopped if the contact has ended during this start.
+        if result.is_ok() && !self.may_run(&node, &start).await {
+            self.stop(&start.id).await;
+            return Err(Refusal::Draining);
+        }
         if let Err(Refusal::Failed { reason }) = &result {
             // A controller whose request has timed out repeats it after a pause.
             let will_repeat = start.term.is_some() && request.has_expired();
@@ -562,6 +583,14 @@ impl Books {
             });
         }
         result
+    }
+
+    /// Returns whether this node has the contact that the child needs. Only items need any.
+    async fn may_run(&mut self, node: &Node, start: &Start) -> bool {
+        match &start.term {
+            Some((controller, _)) => self.contacts.allow(node, controller).await,
+            None => true,
+        }
     }
 
     /// Returns the reply to a request whose child already runs, or has just failed to start.
@@ -658,20 +687,6 @@ impl Books {
     async fn has_exited(&self, key: ChildKey) -> bool {
         let children = self.tree.which_children().await;
         children.is_ok_and(|children| children.iter().all(|child| child.key != key))
-    }
-
-    async fn stop_items(&mut self) {
-        let items = self.children.locked().remove_items();
-        if !items.is_empty() {
-            tracing::warn!(
-                items = items.len(),
-                "this node is down or cut off, so it stops the items that a controller has placed on it"
-            );
-        }
-
-        // An error means that the child has already exited.
-        let stops = items.iter().map(|item| self.tree.terminate_child(item.key));
-        join_all(stops).await;
     }
 
     /// Stops removed items for one [turn](CLEANUP_TURN), and returns whether none is left.

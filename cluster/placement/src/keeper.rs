@@ -23,6 +23,7 @@ use super::{
     arguments::Arguments,
     host::{HOSTS, Start},
     log_limit::LogLimit,
+    margins::{LocalKeeper, Losses},
     order::{keep_only, order_until_known, stop_in_term},
     plan::{Command, Pace, Planner, Site, Standing, Wanted},
     replicas::Replicas,
@@ -94,7 +95,8 @@ pub struct KeeperConfig {
 
 impl KeeperConfig {
     /// Creates a configuration with the default pace, and this [margin](SingletonConfig::margin)
-    /// between two active controllers.
+    /// between two active controllers. The replicas of a lost node are replaced after the same
+    /// margin, but no sooner than after 2 seconds.
     #[must_use]
     pub fn new(margin: Duration) -> Self {
         Self {
@@ -127,10 +129,11 @@ pub fn keeper(
 ) -> Child {
     let name = name.into();
     let items: Arc<[Item]> = items.into();
-    Child::task(name.clone(), move |cx| {
+    let published = LocalKeeper::publish(&node, &name, &config.singleton);
+    Child::task(name, move |cx| {
         serve(
             cx,
-            name.clone(),
+            published.name.clone(),
             node.clone(),
             config.clone(),
             items.clone(),
@@ -159,13 +162,14 @@ async fn serve(
     let is_exclusive = config.singleton.is_exclusive();
     let mut election = node.singleton(&name, config.singleton.clone());
     let mut term = None;
+    let mut losses = Losses::new(&config.singleton);
     cx.ready();
 
     loop {
         let controlling = async {
             match &term {
-                Some(term) => keep(&node, &name, &config.pace, &items, term).await,
-                None => std::future::pending().await,
+                Some(term) => keep(&node, &name, &config.pace, &items, term, &mut losses).await,
+                None => losses.follow(&node).await,
             }
         };
         tokio::select! {
@@ -196,7 +200,7 @@ async fn serve(
 /// Runs the controller for one term, until the node stops.
 ///
 /// `term` is the name of the controller and its epoch.
-async fn keep(node: &Arc<Node>, name: &str, pace: &Pace, items: &[Item], term: &(String, u64)) {
+async fn keep(node: &Arc<Node>, name: &str, pace: &Pace, items: &[Item], term: &(String, u64), losses: &mut Losses) {
     tracing::info!(
         keeper = term.0,
         epoch = term.1,
@@ -251,6 +255,14 @@ async fn keep(node: &Arc<Node>, name: &str, pace: &Pace, items: &[Item], term: &
         for site in &sites {
             let start = || clean_up(node, &site.node, &names, term, pace.settling);
             cleanups.entry(site.node.clone()).or_insert_with(start);
+        }
+
+        // A lost node may still run its replicas. The members are read last, because the directory
+        // follows them.
+        let margin_left = losses.observe(node);
+        if !margin_left.is_zero() {
+            tokio::time::sleep(margin_left).await;
+            continue;
         }
 
         let commands = planner.observe_changes(began.elapsed(), &sites, replicas.placed());

@@ -22,6 +22,7 @@ pub(super) struct Entered {
     pub(super) address: Address,
     /// Returns whether the child has exited and will not be restarted.
     pub(super) is_gone: Box<dyn Fn() -> bool + Send + Sync>,
+    pub(super) kill: Box<dyn Fn() + Send + Sync>,
 }
 
 #[derive(Clone)]
@@ -127,8 +128,10 @@ fn enter<M: RemoteMessage>(
             .join(name, &actor)
             .map_err(|error| error.to_string())?;
     }
+    let victim = actor.clone();
     Ok(Entered {
         address: groups.address(&actor),
+        kill: Box::new(move || victim.kill()),
         is_gone: Box::new(move || actor.is_gone()),
     })
 }

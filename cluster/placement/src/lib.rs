@@ -57,6 +57,7 @@ mod keeper;
 pub mod keyed;
 mod kinds;
 mod log_limit;
+mod margins;
 mod order;
 mod pending;
 mod placed;

@@ -41,9 +41,11 @@ impl PlacedChildren {
             .filter(|child| !(child.actor.is_gone)())
     }
 
-    /// Removes the children that controllers have started.
-    pub(super) fn remove_items(&mut self) -> Vec<Placed> {
-        let items = self.by_id.extract_if(|_, child| child.controller.is_some());
+    /// Removes the children that controllers have started, if `is_meant` returns `true` for the
+    /// controller.
+    pub(super) fn remove_items(&mut self, is_meant: &dyn Fn(&str) -> bool) -> Vec<Placed> {
+        let is_item = |child: &Placed| child.controller.as_deref().is_some_and(is_meant);
+        let items = self.by_id.extract_if(|_, child| is_item(child));
         items.map(|(_, child)| child).collect()
     }
 
@@ -98,7 +100,8 @@ mod tests {
                     node: node.clone(),
                     target: number.to_string(),
                 };
-                let actor = Entered { address, is_gone };
+                let kill = Box::new(|| ());
+                let actor = Entered { address, is_gone, kill };
                 children.insert(
                     number.to_string(),
                     Placed {

@@ -141,8 +141,11 @@ impl Layout {
     fn node_settings(&self, node: usize) -> String {
         let address = |ports: &Ports| format!("127.0.0.1:{}", ports.cluster);
         let own = address(&self.nodes[node - 1]);
-        let seeds = self.nodes.iter().map(address);
-        let seeds: Vec<String> = seeds.filter(|seed| *seed != own).collect();
+
+        // A node with seeds would wait for another member.
+        let has_peers = self.nodes.len() > 1;
+        let seeds = self.nodes.iter().filter(|_| has_peers);
+        let seeds: Vec<String> = seeds.map(address).collect();
 
         let mut settings = format!(
             "# `treewarden dev` overwrites this file at each start.\n\

@@ -1,6 +1,7 @@
 //! The tests that run scripts, random histories and fuzzed inputs through the simulators.
 
 mod fuzz_corpus;
+mod holder_exploration;
 mod membership_notices;
 mod membership_scale;
 mod membership_semantics;

@@ -151,7 +151,6 @@ impl History {
     }
 
     fn look(&mut self, node: usize) {
-        let gone = self.seen_gone_by(node);
         let contact = self.config.contact;
         let part = &mut self.parts[node];
         let looks = self.world.now() >= part.look_at;
@@ -168,17 +167,8 @@ impl History {
             let is_first = members
                 .iter()
                 .all(|other| other.state.is_down() || other.id.boot > me.boot);
-            let mut older = members
-                .iter()
-                .filter(|other| !other.state.is_down() && other.id.boot < me.boot);
-            if let (Some(host), None) = (older.next(), older.next())
-                && machine.is_silent(now, &host.id, contact / 2)
-                && gone.contains(&host.id.name)
-            {
-                machine.handle_refused(now, &host.id);
-            }
             let in_touch = (is_first && looks).then(|| {
-                *look_at = now + contact / 6;
+                *look_at = now + contact / 14;
                 machine.is_in_touch(now, contact)
             });
             (me, machine.state(), is_first, in_touch, members)

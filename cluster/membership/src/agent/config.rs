@@ -75,6 +75,9 @@ pub struct AgentConfig {
     pub advertise: Option<SocketAddr>,
     /// The addresses at which to find the cluster.
     pub seeds: Vec<Seed>,
+    /// Whether the cluster needs a quorum of these seeds. Not part of the public API.
+    #[doc(hidden)]
+    pub counts_seeds: bool,
     /// How often seed names are resolved and seed files are read. The minimum is 100 milliseconds.
     pub resolve_interval: Duration,
     /// The resolver for seed names. The default is the operating system's.
@@ -108,7 +111,8 @@ impl AgentConfig {
             bind,
             advertise: None,
             seeds: Vec::new(),
-            resolve_interval: Duration::from_secs(15),
+            counts_seeds: true,
+            resolve_interval: Duration::from_secs(2),
             resolver: Arc::new(SystemResolver),
             security: Security::Keyring(Keyring::new(key)),
             membership: preset.membership(),

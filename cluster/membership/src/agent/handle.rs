@@ -322,12 +322,24 @@ impl AgentHandle {
         self.call(|reply| Command::RemoveKey(key, reply)).await?
     }
 
-    /// Returns whether enough members have responded within `within`. See [`Machine::is_in_touch`].
-    /// Returns `false` if the agent has stopped.
+    /// Returns how much longer this node is in contact with a quorum. See [`Machine::contact_left`].
+    /// Returns `None` if the agent has stopped.
+    #[doc(hidden)]
+    pub async fn contact_left(&self, within: Duration) -> Option<Duration> {
+        let asked = self.call(|reply| Command::ContactLeft(within, reply)).await;
+        asked.ok().flatten()
+    }
+
+    /// Returns whether this node is [in contact](Self::contact_left) with a quorum.
     #[doc(hidden)]
     pub async fn is_in_touch(&self, within: Duration) -> bool {
-        let asked = self.call(|reply| Command::InTouch(within, reply)).await;
-        asked.unwrap_or(false)
+        self.contact_left(within).await.is_some()
+    }
+
+    /// See [`Machine::has_quorum_of_seeds`].
+    #[doc(hidden)]
+    pub fn has_quorum_of_seeds(&self) -> bool {
+        lock(&self.view).has_quorum_of_seeds
     }
 
     /// Returns whether a majority and `witness` have confirmed within `within` that this node is not
@@ -338,15 +350,6 @@ impl AgentHandle {
         asked.await.unwrap_or(false)
     }
 
-    /// Returns whether the boot has not responded within `within`. See [`Machine::is_silent`].
-    #[doc(hidden)]
-    pub async fn is_silent(&self, id: NodeId, within: Duration) -> bool {
-        let asked = self
-            .call(|reply| Command::IsSilent(id, within, reply))
-            .await;
-        asked.unwrap_or(false)
-    }
-
     /// Reports that the boot's host refuses connections. See [`Machine::handle_refused`].
     pub(crate) async fn note_refused(&self, id: NodeId) {
         let _ = self.commands.send(Command::Refused(id)).await; // The agent may have stopped.
@@ -355,7 +358,7 @@ impl AgentHandle {
     /// Contacts these addresses like resolved seeds. They replace those of the previous call.
     #[doc(hidden)]
     pub async fn contact(&self, addrs: Vec<SocketAddr>) {
-        let found = super::seeds::Found { addrs, failed: 0 };
+        let found = super::seeds::Found { addrs, ..Default::default() };
         let _ = self.commands.send(Command::Seeds(found)).await; // The agent may have stopped.
     }
 

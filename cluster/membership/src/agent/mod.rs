@@ -224,6 +224,7 @@ impl Agent {
         let conduct = run::Conduct {
             sockets: SocketsGuard(sockets.clone()),
             streams,
+            port_checks: refusals::PortChecks::new(commands.downgrade()),
             rejoin: config.rejoin,
             solitude,
             lease: LeaseDesk {

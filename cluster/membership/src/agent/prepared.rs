@@ -13,7 +13,7 @@ use super::{
 use crate::datagram::{OVERHEAD_BYTES_MAX, SecureSessions};
 use crate::partition::Lease;
 use crate::swim::{
-    BootUid, CommandError, ConfigError, Identity, Machine, NodeId, NodeName, canonical,
+    BootUid, CommandError, ConfigError, Identity, Machine, NodeId, NodeName, Resolved, canonical,
 };
 
 /// The number of contact intervals after which a node logs that it has found no other member.
@@ -97,6 +97,10 @@ impl Prepared {
         // candidate for no singleton, so this precedes the join.
         machine.start_without_candidacies();
 
+        if !config.counts_seeds {
+            machine.ignore_quorum_of_seeds();
+        }
+
         // Only fixed addresses are known yet. `Agent::spawn` starts a task that resolves the other
         // seeds.
         let fixed_seeds = config.seeds.iter().filter_map(Seed::addr).map(canonical);
@@ -105,8 +109,14 @@ impl Prepared {
         // `Solitude` only logs a warning if this node finds no other member within this time.
         let warn_after = machine.config().contact_interval * ALONE_INTERVALS;
         let solitude = Solitude::new(warn_after, !config.seeds.is_empty());
+        let is_name = |seed: &&Seed| matches!(seed, Seed::Host(_));
+        let names = Resolved {
+            unresolved: config.seeds.iter().filter(is_name).count(),
+            ..Resolved::default()
+        };
         machine
-            .join(clock.now(), &fixed_seeds)
+            .join_resolved(clock.now(), names)
+            .and_then(|()| machine.join(clock.now(), &fixed_seeds))
             .map_err(AgentError::Settings)?;
         Ok(Self {
             machine,

@@ -44,6 +44,7 @@ pub(super) struct View {
     pub(super) epoch_seen: u64,
     /// Whether this boot has known another member, even one that is forgotten by now.
     pub(super) has_met_a_member: bool,
+    pub(super) has_quorum_of_seeds: bool,
     members: BTreeMap<NodeName, MemberInfo>,
     /// An index of `members` by boot, for readers that need only the oldest members.
     by_age: BTreeSet<(BootUid, NodeName)>,
@@ -61,6 +62,7 @@ impl View {
             stats: AgentStats::default(),
             epoch_seen: machine.epoch_seen(),
             has_met_a_member: false,
+            has_quorum_of_seeds: machine.has_quorum_of_seeds(),
             members: BTreeMap::new(),
             by_age: BTreeSet::new(),
         }
@@ -69,6 +71,7 @@ impl View {
     /// Copies the values that change without an event.
     pub(super) fn update(&mut self, machine: &Machine, stats: AgentStats) {
         self.stats = stats;
+        self.has_quorum_of_seeds = machine.has_quorum_of_seeds();
         let is_listed = lists_candidacies(machine);
         self.lists_candidacies
             .send_if_modified(|was| std::mem::replace(was, is_listed) != is_listed);

@@ -4,7 +4,8 @@
 //! cluster can shrink step by step. A member counts for this side only if it has responded since
 //! the last change, because lost members are detected one at a time, and an undetected one must not
 //! vote. The count relies on gossip, and is best effort. If two sides disagree about who is a
-//! member, both may conclude that they are the majority.
+//! member, both may conclude that they are the majority. A quorum of the seeds therefore has the
+//! last word, if there are at least three.
 //!
 //! In an even split, the side with the smallest boot (the oldest process) survives. Pekko uses the
 //! lowest address instead. With two nodes, neither has a majority, so `OfTwo` selects the behavior.
@@ -79,6 +80,11 @@ impl PartitionPolicy for KeepMajority {
             },
             _ => majority(&votes),
         }
+    }
+
+    // A role or a rule for two nodes is the program's own choice of who continues.
+    fn follows_seeds(&self) -> bool {
+        self.role.is_none() && self.of_two == OfTwo::AskOperator
     }
 }
 

@@ -121,6 +121,12 @@ pub trait PartitionPolicy: Debug + Send {
         None
     }
 
+    /// Returns whether a quorum of the seeds overrules this policy, and is needed to hold work.
+    #[doc(hidden)]
+    fn follows_seeds(&self) -> bool {
+        false
+    }
+
     /// Returns whether another authority decides which members serve. A member that was declared
     /// down then rejoins without a quorum, and lost members are contacted more often.
     #[doc(hidden)]

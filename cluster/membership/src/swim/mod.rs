@@ -64,6 +64,7 @@ mod machine;
 mod metadata;
 mod notice;
 mod notices;
+mod seed_list;
 mod suspicion;
 mod table;
 mod timers;
@@ -93,6 +94,8 @@ pub use metadata::{CORDON, CUT_OFF, Metadata, MetadataError, RECORD_BYTES_MAX, R
 pub use notice::{
     NOTICE_BYTES_MAX, NOTICE_NAME_BYTES_MAX, NOTICES_OF_ONES_OWN_MAX, Notice, NoticeError,
 };
+#[doc(hidden)]
+pub use seed_list::Resolved;
 /// The seeded pseudo-random number generator of the state machine.
 #[doc(hidden)]
 pub use treewarden_base::random::Random as Rng;

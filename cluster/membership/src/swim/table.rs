@@ -75,6 +75,8 @@ pub(super) struct Member {
     /// Whether the local member has voted in a ballot to declare this boot down, and has not seen it
     /// reachable since.
     pub(super) is_voted_out: bool,
+    /// When the local member last cast such a vote.
+    pub(super) voted_out_at: Option<Moment>,
     /// The number of recoveries from a suspicion since the member was last stable for a long time.
     pub(super) returns: u8,
     /// When the member entered its current state.
@@ -288,6 +290,7 @@ impl Table {
             answers_by_stream_alone: false,
             refused: false,
             is_voted_out: false,
+            voted_out_at: None,
             returns: 0,
             since: now.into(),
             known_since: now.into(),
@@ -333,6 +336,7 @@ impl Table {
             member.answers_by_stream_alone = false;
             member.refused = false;
             member.is_voted_out = false;
+            member.voted_out_at = None;
             member.since = now.into();
             member.known_since = now.into();
         });

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, net::SocketAddr, time::Duration};
 use treewarden_membership::{
     agent::Preset,
     partition::KeepMajority,
-    swim::{BootUid, Config, Identity, Machine, Metadata, NodeId, NodeName},
+    swim::{BootUid, Config, Identity, Machine, Metadata, NodeId, NodeName, Resolved},
 };
 
 fn lone_member() -> Machine {
@@ -45,7 +45,7 @@ fn resolved_addresses_replace_the_previous_ones() {
     for number in 2..3000 {
         let now_stands_for = [addr(number), addr(number + 1)];
         machine
-            .join_resolved(Duration::ZERO, &now_stands_for)
+            .join_resolved(Duration::ZERO, Resolved { addrs: now_stands_for.to_vec(), ..Resolved::default() })
             .unwrap();
     }
     let tried = tried(&mut machine, Duration::from_secs(10));

@@ -4,6 +4,7 @@
 //!   for itself whether it still works.
 //! - When a member is down or has a newer boot, its links are closed. References to that boot fail
 //!   permanently, and its connections are rejected.
+//! - When a link breaks, the port of its node is checked, which detects a crash at once.
 //! - When this node is down and rejoins, all its links are closed. New links use the new boot.
 //!
 //! Events notify the links, but the current view is authoritative. After missed events, the links
@@ -12,8 +13,10 @@
 use std::{
     net::SocketAddr,
     sync::{Arc, Weak},
+    time::Duration,
 };
 
+use tokio::time::sleep;
 use treewarden_base::task;
 
 use super::{Admission, Inner};
@@ -24,11 +27,14 @@ use crate::{
     remote::{Directory, Links, Location},
 };
 
+/// The time in which a process that exits closes all its sockets.
+const EXIT_TIME: Duration = Duration::from_millis(100);
+
 /// The members as a directory for links.
 pub(super) struct Members {
     pub(super) agent: AgentHandle,
     pub(super) local_addr: SocketAddr,
-    pub(super) has_relays: bool,
+    pub(super) closes_unused_links: bool,
     pub(super) admission: Option<Arc<dyn Admission>>,
 }
 
@@ -63,13 +69,24 @@ impl Directory for Members {
         admission.is_none_or(|admission| *node == self.agent.id() || admission.admits(node))
     }
 
+    fn note_broken_link(&self, node: &NodeId) {
+        let agent = self.agent.clone();
+        let node = node.clone();
+        task::detach(async move {
+            // A process that exits closes its sockets one by one, so its port may still be open.
+            agent.look_whether_gone(node.clone()).await;
+            sleep(EXIT_TIME).await;
+            agent.look_whether_gone(node).await;
+        });
+    }
+
     fn has_relays(&self) -> bool {
-        self.has_relays
+        true
     }
 
     fn closes_unused_links(&self) -> bool {
         let is_up = |member: &&MemberInfo| !member.state.is_down();
-        self.has_relays && self.agent.members().iter().filter(is_up).count() > NEIGHBORS
+        self.closes_unused_links && self.agent.members().iter().filter(is_up).count() > NEIGHBORS
     }
 
     fn relays_to(&self, node: &NodeId) -> Vec<NodeId> {

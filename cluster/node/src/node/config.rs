@@ -8,7 +8,7 @@ use super::ConsensusSettings;
 use super::admission::{Admission, Admitting};
 use super::secrets::KeyFile;
 use crate::{
-    agent::{Agent, AgentConfig, AgentError, Preset, Rejoin, Security, Seed},
+    agent::{Agent, AgentConfig, AgentError, Preset, Rejoin, Resolver, Security, Seed},
     datagram::{Key, KeyFileError, Keyring},
     groups::{ENTRIES_CEILING, ENTRIES_MAX},
     membership::{Config, Metadata, NodeName, canonical},
@@ -37,6 +37,7 @@ pub struct NodeConfig {
     pub(super) listen: SocketAddr,
     pub(super) advertise: Option<SocketAddr>,
     pub(super) seeds: Vec<Seed>,
+    resolver: Option<Arc<dyn Resolver>>,
     pub(super) members_min: Option<usize>,
     pub(super) keyring: Option<Keyring>,
     pub(super) key_file: KeyFile,
@@ -46,7 +47,7 @@ pub struct NodeConfig {
     pub(super) lease: Option<Arc<dyn Lease>>,
     partition_lease: Option<Arc<dyn lease::Lease>>,
     dispensable: Option<Dispensable>,
-    pub(super) has_relays: bool,
+    pub(super) closes_unused_links: bool,
     pub(super) admission: Option<Arc<dyn Admission>>,
     pub(super) rejoin: Option<Rejoin>,
     pub(super) metadata: Metadata,
@@ -84,6 +85,7 @@ impl NodeConfig {
             listen: SocketAddr::from(([127, 0, 0, 1], 0)),
             advertise: None,
             seeds: Vec::new(),
+            resolver: None,
             members_min: None,
             keyring: None,
             key_file: KeyFile(None),
@@ -95,7 +97,7 @@ impl NodeConfig {
             lease: None,
             partition_lease: None,
             dispensable: None,
-            has_relays: false,
+            closes_unused_links: false,
             admission: None,
             rejoin: None,
             metadata: Metadata::default(),
@@ -126,23 +128,33 @@ impl NodeConfig {
         self
     }
 
-    /// Adds addresses at which to find the cluster. One live seed is enough.
+    /// Adds addresses at which to find the cluster.
     ///
-    /// Give every node the same list, which may include the node itself. A node with seeds has not
-    /// [joined](super::Node::joined) until it has met another member. A node without seeds is a
-    /// cluster of its own until another node contacts it, so after a restart it can run a second
-    /// instance of a singleton.
+    /// Give every node the same list, with at least three nodes or else all of them. A node then
+    /// [joins](super::Node::joined) and [holds work](crate::singleton) only with a majority of the
+    /// seeds, so no two sides of a partition do. One or two addresses serve only to find the cluster.
+    /// A name with several addresses should list all running nodes.
+    ///
+    /// A node without seeds is a cluster of its own until another node contacts it, so after a
+    /// restart it can run a second instance of a singleton.
     pub fn seeds(mut self, seeds: impl IntoIterator<Item = impl Into<Seed>>) -> Self {
         self.seeds.extend(seeds.into_iter().map(Into::into));
+        self
+    }
+
+    /// Replaces the operating system's resolver for the seeds. Not part of the public API.
+    #[doc(hidden)]
+    pub fn resolver(mut self, resolver: Arc<dyn Resolver>) -> Self {
+        self.resolver = Some(resolver);
         self
     }
 
     /// Sets how many members, including itself, this node must reach before it has
     /// [joined](super::Node::joined). Until then, it is not ready and runs no singleton.
     ///
-    /// The default is 2 with seeds, and 1 without. Set a majority of the usual number of nodes, so
-    /// that nodes that start behind a partition cannot form a second cluster. Set 1 for a service with
-    /// one replica whose seeds lead only to itself. The node stays joined if the cluster shrinks.
+    /// The default is 2 with seeds, and 1 without. The node also needs a majority of its
+    /// [seeds](Self::seeds), unless this is 1. Set 1 only for a service with a single replica. The
+    /// node stays joined if the cluster shrinks.
     pub fn members_min(mut self, members: usize) -> Self {
         self.members_min = Some(members);
         self
@@ -249,16 +261,15 @@ impl NodeConfig {
         self
     }
 
-    /// Routes links through a third node while the direct connection is broken, and relays the
-    /// links of other nodes. TLS still runs between the two ends. An `App` always does this.
+    /// Closes unused links in a cluster of more than seven nodes, which saves their sockets and
+    /// pings. An `App` always does this. Every node routes its links through a third node while the
+    /// direct connection is broken, with or without this setting.
     ///
-    /// When a route changes, the asks in flight to that node fail as on any lost link.
-    ///
-    /// In a cluster of more than seven nodes, such a node also closes a link that it has not used for
-    /// 20 to 30 ping intervals, and dials again on demand. No message is lost or reordered, but
-    /// `try_tell` can return `Full` until the other node has confirmed the earlier messages.
+    /// A link is closed after 20 to 30 ping intervals without use, and dialed again on demand. No
+    /// message is lost or reordered, but `try_tell` can return `Full` until the other node has
+    /// confirmed the earlier messages.
     pub fn relay_links(mut self) -> Self {
-        self.has_relays = true;
+        self.closes_unused_links = true;
         self
     }
 
@@ -486,6 +497,10 @@ impl NodeConfig {
         let mut config = AgentConfig::new(&self.cluster, &self.name, self.listen, key, self.preset);
         let mut policy = self.policy.unwrap_or(config.policy);
 
+        // The owner of a node has another authority for who serves.
+        let has_owner = self.is_stopped_by_owner || self.is_secondary || self.dispensable.is_some();
+        config.counts_seeds = self.members_min != Some(1) && !has_owner;
+
         // `Admitting` must be the outer wrapper, because `Advisory` does not forward `admits`.
         if let Some(dispensable) = self.dispensable {
             let inner = policy;
@@ -498,6 +513,7 @@ impl NodeConfig {
         config.policy = policy;
         config.advertise = self.advertise;
         config.seeds = self.seeds;
+        config.resolver = self.resolver.unwrap_or(config.resolver);
         config.security = Security::Keyring(keyring);
         config.membership = self.membership.unwrap_or(config.membership);
         config.lease = self.lease;

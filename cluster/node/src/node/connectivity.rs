@@ -39,6 +39,7 @@ pub(super) struct Verdict {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Join {
     AwaitsMembers,
+    AwaitsSeeds,
     AwaitsLink,
     Complete,
 }
@@ -74,8 +75,9 @@ impl Connectivity {
     }
 
     /// Evaluates the current state. `members` is the number of reachable members, including this one
-    /// and those without links. It is 0 while this node is down.
-    pub(super) fn observe(&mut self, now: Duration, members: usize, nodes: &[Neighbor]) -> Verdict {
+    /// and those without links. It is 0 while this node is down. `has_seeds` is whether they are a
+    /// quorum of the seeds.
+    pub(super) fn observe(&mut self, now: Duration, members: usize, has_seeds: bool, nodes: &[Neighbor]) -> Verdict {
         // Not every node has a reason to call this one, but some node always has.
         let is_called = nodes.iter().any(|node| node.link.is_called);
         let fails = |node: &&Neighbor| node.link.is_broken || !is_called;
@@ -92,6 +94,9 @@ impl Connectivity {
         let broken: Vec<_> = nodes.iter().filter(fails).filter(is_lasting).collect();
 
         if self.join == Join::AwaitsMembers && members >= self.members_min {
+            self.join = Join::AwaitsSeeds;
+        }
+        if self.join == Join::AwaitsSeeds && has_seeds {
             self.join = Join::AwaitsLink;
         }
 
@@ -151,9 +156,9 @@ mod tests {
         let mut connectivity = Connectivity::new(2);
         let mut now = Duration::ZERO;
         let mut hold = |letters: &&str| {
-            connectivity.observe(now, 1 + letters.len(), &nodes(letters));
+            connectivity.observe(now, 1 + letters.len(), true, &nodes(letters));
             now += BROKEN_AFTER;
-            connectivity.observe(now, 1 + letters.len(), &nodes(letters))
+            connectivity.observe(now, 1 + letters.len(), true, &nodes(letters))
         };
         states.iter().map(&mut hold).reduce(|_, last| last).unwrap()
     }

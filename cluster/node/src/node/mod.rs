@@ -221,7 +221,7 @@ impl Node {
         let is_secondary = config.is_secondary;
         let is_stopped_by_owner = config.is_stopped_by_owner;
         let entries_max = config.directory_entries_max;
-        let has_relays = config.has_relays;
+        let closes_unused_links = config.closes_unused_links;
         let admission = config.admission.clone();
         let topics = Topics::new(config.preset);
 
@@ -256,7 +256,7 @@ impl Node {
         let members = Arc::new(Members {
             agent: agent.clone(),
             local_addr,
-            has_relays,
+            closes_unused_links,
             admission,
         });
         let credentials = match &security {

@@ -60,9 +60,10 @@ impl Readiness {
 impl Node {
     /// Waits until this node has joined its cluster.
     ///
-    /// That is when it reaches [enough members](super::NodeConfig::members_min), and has links in both
-    /// directions unless it is the oldest node. Until then, it is not ready and runs no singleton. The
-    /// names and groups of other nodes may arrive a moment later.
+    /// That is when it reaches [enough members](super::NodeConfig::members_min) and a majority of its
+    /// [seeds](super::NodeConfig::seeds), and has links in both directions unless it is the oldest
+    /// node. Until then, it is not ready and runs no singleton. The names and groups of other nodes
+    /// may arrive a moment later.
     ///
     /// A node keeps trying to join, so use a timeout if the program should give up.
     ///
@@ -148,10 +149,10 @@ async fn follow(weak: Weak<Inner>) {
             }
         }
 
-        // Only the join is urgent. No event reports its last step, the first link.
+        // Only the join is urgent. No event reports the quorum of the seeds, or the first link.
         interval = match verdict.join {
             Join::AwaitsMembers => CHECK_INTERVAL_MIN,
-            Join::AwaitsLink => CHECK_INTERVAL.min(interval * 2),
+            Join::AwaitsSeeds | Join::AwaitsLink => CHECK_INTERVAL.min(interval * 2),
             Join::Complete => CHECK_INTERVAL,
         };
         let mut pause = std::pin::pin!(sleep(interval));
@@ -207,7 +208,7 @@ impl Inner {
             connectivity.outlive_others();
         }
         let now = readiness.started.elapsed();
-        let verdict = connectivity.observe(now, members, &neighbors);
+        let verdict = connectivity.observe(now, members, self.agent.has_quorum_of_seeds(), &neighbors);
 
         if verdict.join == Join::Complete {
             let has_joined = &readiness.has_joined;
@@ -288,9 +289,19 @@ impl Inner {
             return vec![problem("membership", reason).with_detail(detail)];
         }
 
+        let needs_seeds = "it needs a majority of its seeds; start them, or correct the list on all nodes";
+        if verdict.join == Join::AwaitsSeeds {
+            let reason = "this node has not joined its cluster";
+            return vec![problem("membership", reason).with_detail(needs_seeds)];
+        }
+
         let names = Vec::from_iter(verdict.broken.iter().map(|name| name.as_str())).join(", ");
         let remedy = "check the certificates, and that TCP reaches the nodes' ports";
         let mut problems = Vec::from_iter(self.relayed());
+        if !self.agent.has_quorum_of_seeds() {
+            let reason = "this node runs no singletons, keys or kept items";
+            problems.push(HealthProblem::degraded("membership", reason).with_detail(needs_seeds));
+        }
         if verdict.is_cut_off {
             let reason = "this node has no links to most members";
             problems.push(problem("links", reason).with_detail(format!("{names}; {remedy}")));

@@ -23,13 +23,13 @@ pub struct SingletonConfig {
     /// How long a member waits after it joins, gets the role or regains contact, so that it and all
     /// older members know of each other.
     pub settling: Duration,
-    /// How long the holder continues while it has not reached a majority of the members, counting
-    /// itself. After a longer pause, it continues only if a majority and its successor confirm that
-    /// it is not down, within a sixth of this time.
+    /// How long the holder continues after the last ping that a quorum has answered. It outlasts a
+    /// silence of six sevenths of this time in a cluster of up to 8 members, and of almost half in
+    /// any cluster. After a longer pause, it continues only if a quorum and its successor confirm
+    /// that it is not down, within a seventh of this time.
     ///
-    /// It must be shorter than the margin by the time that the work needs to stop, so that the work
-    /// has stopped before a successor starts. Values below 100 milliseconds count as 100
-    /// milliseconds.
+    /// It must be shorter than the margin, because the work has only the rest of the margin to stop
+    /// before it is killed. Values below 100 milliseconds count as 100 milliseconds.
     pub contact: Duration,
     lease: Option<Arc<dyn Lease>>,
     lease_name: Option<String>,
@@ -38,14 +38,14 @@ pub struct SingletonConfig {
 
 impl SingletonConfig {
     /// Creates a configuration in which candidates need no role. `settling` equals `margin`,
-    /// and `contact` is three quarters of it.
+    /// and `contact` is seven eighths of it.
     #[must_use]
     pub fn new(margin: Duration) -> Self {
         Self {
             role: None,
             margin,
             settling: margin,
-            contact: margin - margin / 4,
+            contact: margin - margin / 8,
             lease: None,
             lease_name: None,
             ttl: TTL_DEFAULT,
@@ -98,6 +98,13 @@ impl SingletonConfig {
     #[must_use]
     pub fn is_exclusive(&self) -> bool {
         self.lease.is_some()
+    }
+
+    /// Returns how long the work may take to stop after its contact has ended. The rest of the margin
+    /// lets the kill take effect.
+    pub(super) fn stopping_time(&self) -> Duration {
+        let rest = self.margin.saturating_sub(self.contact).max(self.margin / 8);
+        capped(rest - rest / 4)
     }
 
     pub(super) fn right(&self) -> Option<Right> {

@@ -94,7 +94,7 @@ impl SingletonElection {
             is_sole_candidate: false,
             events: node.agent.subscribe(),
             metadata: node.agent.metadata_changes(),
-            contact: QuorumContact::new(node.agent.clone(), config.contact),
+            contact: QuorumContact::new(node.agent.clone(), &config),
             agent: node.agent.clone(),
             vacancy: Vacancy::new(&node.system, name, &config),
             machine: Machine::new(config),
@@ -359,16 +359,23 @@ impl SingletonElection {
         }
     }
 
-    /// Resolves when the lease has expired, so that another member may start the singleton. The
-    /// caller must then kill any work that is still running.
+    /// Resolves when another member may start the singleton at any moment. The caller must then kill
+    /// any work that is still running.
     ///
-    /// It never resolves for a singleton that is not
-    /// [exclusive](super::SingletonConfig::exclusive). Cancel safe.
+    /// That is when the lease of an [exclusive](super::SingletonConfig::exclusive) singleton has
+    /// expired. For another singleton, it is just before this node has been out of contact for the
+    /// [margin](super::SingletonConfig::margin). Cancel safe.
     pub async fn lapsed(&self) {
         match &self.claim {
             Some(claim) => claim.lapsed().await,
-            None => std::future::pending().await,
+            None => self.contact.lapsed().await,
         }
+    }
+
+    /// Returns whether the holder needs a lease.
+    #[must_use]
+    pub fn is_exclusive(&self) -> bool {
+        self.claim.is_some()
     }
 
     /// Reports that the work has stopped, and releases its lease if it has one.
@@ -540,8 +547,8 @@ impl SingletonElection {
         }
 
         let needs = match self.claim {
-            Some(_) => "contact with a majority of the members, and the lease",
-            None => "contact with a majority of the members",
+            Some(_) => "contact with a majority of the members and of the seeds, and the lease",
+            None => "contact with a majority of the members and of the seeds",
         };
         Some(format!(
             "the oldest candidate is {}, which needs {needs}",
@@ -579,7 +586,7 @@ impl SingletonElection {
         let is_my_turn = is_host || may_ask || self.machine.stands_in();
         let part = match &host {
             _ if is_my_turn || self.is_running => Part::Host,
-            Some(host) if heir.as_ref() == Some(&me) => Part::Heir(host.clone()),
+            Some(_) if heir.as_ref() == Some(&me) => Part::Heir,
             _ => Part::Bystander,
         };
 
@@ -589,13 +596,13 @@ impl SingletonElection {
         let rests = is_idle && !self.agent.has_stopped();
         self.rests_until = rests.then(|| Instant::now() + BYSTANDERS_PAUSE);
 
-        // Depending on the part, a background task monitors the contact with a majority, the
-        // current host, or nothing. A holder that hands over is followed by the new host.
+        // A background task monitors the contact with a quorum, except on a bystander. A holder that
+        // hands over is followed by the new host.
         let successor = host.filter(|_| self.is_running && !is_host).or(heir);
         self.contact.set_heir(successor.filter(|next| *next != me));
         self.contact.take(part);
 
-        // Contact with a majority matters only for the member whose turn it is.
+        // Contact with a quorum matters only for the member whose turn it is, and for the next one.
         let in_touch = if is_my_turn {
             match self.contact.take_contact() {
                 Some(is_kept) => is_kept,
@@ -606,7 +613,7 @@ impl SingletonElection {
                 None => return None,
             }
         } else {
-            true
+            part != Part::Heir || self.contact.take_contact() != Some(false)
         };
 
         // Another holder must stop before this member starts. For an exclusive singleton, the lease

@@ -12,23 +12,24 @@
 //! A singleton does not move when its holder is *unreachable*. It moves when the holder is *down*,
 //! which is decided by the partition policy, an operator or a leave.
 //!
-//! In a partition, the side that goes down stops its singletons. The surviving side waits for the
-//! [`margin`](SingletonConfig::margin) after it has declared the old holder down. The holder also
-//! stops voluntarily if it has not reached a majority of the members, counting itself, within the
-//! shorter [`contact`](SingletonConfig::contact) period. It starts again only if it regains contact
-//! and has not been declared down.
+//! A node holds work only while it is in *contact*: a majority of the members and a majority of the
+//! [seeds](crate::NodeConfig::seeds) have responded within the [`contact`](SingletonConfig::contact)
+//! period. A holder that loses contact stops its work, and kills it before the
+//! [`margin`](SingletonConfig::margin) ends. A successor needs contact too, and waits for the margin
+//! after the old holder was declared down.
 //!
-//! So two holders never run at the same time, however late either side detects the partition, if
-//! both of these conditions hold:
+//! So two holders never run at the same time, whichever nodes start, stop, crash or are cut off,
+//! under these conditions:
 //!
-//! * The work stops within the rest of the margin. That is a quarter of the margin, less the
-//!   interval between contact checks, which is an eighth of the margin.
+//! * All nodes have the same seeds, which are at least three or else all nodes.
 //! * The old holder is not paused, for example by `SIGSTOP` or a suspended machine, when it should
-//!   stop. A holder that resumes later asks whether it was declared down, and stops unless it gets
-//!   a denial within one interval between checks. Until then, two are running.
+//!   stop, and its work reaches an `await`. A holder that resumes later asks whether it was declared
+//!   down, and stops unless it gets a denial within one interval between checks.
+//! * No firewall rejects connections to a seed that starts while [most seeds are
+//!   stopped](self#the-seeds).
 //!
-//! In a cluster of two, neither member has a majority, so the holder continues. The operator
-//! [configures](crate::partition::OfTwo) which member survives.
+//! In a cluster that has never had more than its two seeds, neither member has a majority, so the
+//! holder continues. The operator [configures](crate::partition::OfTwo) which member survives.
 //!
 //! Outside these conditions, two holders can run for a while. Every term therefore has an
 //! [epoch](Term::epoch), and a store that rejects writes with a stale epoch is safe from the old
@@ -79,3 +80,5 @@ pub use machine::{SingletonCommand, Term};
 // Internal API for the simulation.
 #[doc(hidden)]
 pub use machine::{Machine, Voter};
+#[doc(hidden)]
+pub use quorum_contact::QuorumContact;

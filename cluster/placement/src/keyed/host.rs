@@ -161,7 +161,7 @@ impl<M: RemoteMessage> Host<M> {
             if election.is_handing_over() {
                 self.hand_over(election).await;
             } else {
-                self.interrupt_all().await;
+                self.interrupt_all(election).await;
             }
             election.stopped();
         }
@@ -172,12 +172,13 @@ impl<M: RemoteMessage> Host<M> {
         tokio::select! {
             biased;
             () = self.close_all() => {}
-            () = election.deposed() => self.interrupt_all().await,
+            () = election.deposed() => self.interrupt_all(election).await,
         }
     }
 
     /// Stops all actors after their current messages, because the next holders do not wait for them.
-    async fn interrupt_all(&self) {
+    /// Those that still run when the next holders may start are killed.
+    async fn interrupt_all(&self, election: &SingletonElection) {
         tracing::warn!(
             keyed = &*self.settings.name,
             "the actors of this node stop at once, because it was paused or has lost its \
@@ -185,6 +186,15 @@ impl<M: RemoteMessage> Host<M> {
         );
         for bucket in self.stop_serving() {
             bucket.interrupt();
+        }
+
+        tokio::select! {
+            biased;
+            () = self.close_all() => return,
+            () = election.lapsed() => {}
+        }
+        for bucket in self.buckets() {
+            bucket.actors.kill_running();
         }
         self.close_all().await;
     }

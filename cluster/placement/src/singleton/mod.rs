@@ -50,8 +50,8 @@ use crate::succession::Succession;
 /// tree stops when this child stops, also in a [shutdown of the system](System::shutdown).
 ///
 /// When the singleton moves, the tree is shut down gracefully before the election is told that the
-/// work has stopped. For an [exclusive](treewarden_cluster::singleton::SingletonConfig::exclusive)
-/// singleton, whatever still runs when the lease expires is killed.
+/// work has stopped. If this node has lost its majority or its lease, whatever still runs is killed
+/// [before another node may start](SingletonElection::lapsed) the singleton.
 ///
 /// ```no_run
 /// # use std::{sync::Arc, time::Duration};
@@ -428,10 +428,12 @@ async fn stop(tree: &mut TreeGuard, election: &SingletonElection, deposed: &Depo
         never = follow_election => match never {},
         report = tree.close() => report,
         () = election.lapsed() => {
-            tracing::error!(
-                singleton = election.name(),
-                "the singleton did not stop before its lease expired, and is killed; give it a longer ttl"
-            );
+            let singleton = election.name();
+            if election.is_exclusive() {
+                tracing::error!(singleton, "the singleton did not stop before its lease expired, and is killed; give it a longer ttl");
+            } else {
+                tracing::warn!(singleton, "the singleton is killed, because this node has lost its majority and another may start it");
+            }
             tree.kill().await;
             None
         }

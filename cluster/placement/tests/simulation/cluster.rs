@@ -1,8 +1,9 @@
-//! A cluster of simulated machines. Every node has the same seed list, which includes itself.
+//! A cluster of simulated machines. Every node has the same seeds, which by default are all machines.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -10,7 +11,7 @@ use tokio::time::Instant;
 use treewarden_base::random::{Random, mix};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::NodeConfig;
-use treewarden_cluster::agent::{Agent, AgentHandle};
+use treewarden_cluster::agent::{Agent, AgentHandle, ResolveFuture, Resolver, Seed};
 use treewarden_cluster::membership::{Config, State};
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::LinkConfig;
@@ -56,6 +57,25 @@ pub(super) enum Stop {
     System,
 }
 
+/// The seeds of all nodes.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Seeds {
+    /// The addresses of up to this many machines, from the first one on.
+    First(usize),
+    /// A name that lists each machine from its start until its graceful stop.
+    Name,
+}
+
+/// The addresses of that name.
+#[derive(Debug, Default)]
+struct Name(Mutex<BTreeSet<SocketAddr>>);
+
+impl Resolver for Name {
+    fn resolve<'r>(&'r self, _: &'r str) -> ResolveFuture<'r> {
+        Box::pin(async { Ok(self.0.locked().iter().copied().collect()) })
+    }
+}
+
 struct Member {
     /// This is dropped first, so that dropping the handles sends nothing.
     process: Process,
@@ -73,6 +93,7 @@ pub(super) struct Cluster {
     /// The settings of the nodes that start from now on.
     pub(super) links: LinkConfig,
     pub(super) preset: Preset,
+    pub(super) seeds: Seeds,
     pub(super) members_min: Option<usize>,
     pub(super) publishes_candidacies: bool,
     pub(super) leave_linger: Option<Duration>,
@@ -80,6 +101,7 @@ pub(super) struct Cluster {
     pub(super) founds: bool,
     network: Arc<Network>,
     addresses: Vec<SocketAddr>,
+    name: Arc<Name>,
     members: Vec<Option<Member>>,
     /// The machines whose links are stalled, each with the end of its stall.
     stalls: Vec<(usize, Duration)>,
@@ -100,6 +122,8 @@ impl Cluster {
             }),
             links: LinkConfig::default(),
             preset: Preset::Lan,
+            seeds: Seeds::First(machines),
+            name: Arc::default(),
             members_min: None,
             publishes_candidacies: true,
             leave_linger: None,
@@ -231,10 +255,17 @@ impl Cluster {
         let address = self.addresses[machine];
         // A node that has seeds runs no singleton while it is alone.
         let has_peers = self.addresses.len() > 1 && !std::mem::take(&mut self.founds);
-        let seeds = self.addresses.iter().copied().filter(|_| has_peers);
+        let seeds = match self.seeds {
+            _ if !has_peers => Vec::new(),
+            Seeds::First(count) => Vec::from_iter(self.addresses[..count].iter().copied().map(Seed::Addr)),
+            Seeds::Name => vec![Seed::Host("nodes:7001".to_owned())],
+        };
+        self.name.0.locked().insert(address);
+
         let mut config = NodeConfig::new("test", format!("n{machine}"))
             .listen(address)
             .seeds(seeds)
+            .resolver(self.name.clone())
             .preset(self.preset)
             .links(self.links.clone())
             .key(Key::from_bytes([7; 32]))
@@ -288,13 +319,21 @@ impl Cluster {
 
     /// Begins the stops of these machines at the same time, and waits for all of them.
     pub(super) fn stop_together(&mut self, machines: &[usize], order: Stop) {
+        let terms = self.journal.terms.locked().clone();
+        let is_affected = |term: &Term| machines.contains(&term.machine) && term.ended_at.is_none();
+        let affected = Vec::from_iter((0..terms.len()).filter(|term| is_affected(&terms[*term])));
+
         let begin = |machine: &usize| self.begin_stop(*machine, order);
         let stops: Vec<_> = machines.iter().map(begin).collect();
         for (machine, stopping) in machines.iter().zip(stops) {
             self.join(stopping);
             self.members[*machine] = None;
-            self.with_open_terms(*machine, |_| panic!("the cleanup was cut short"));
+            self.name.0.locked().remove(&self.addresses[*machine]);
         }
+
+        let terms = self.journal.terms.locked().clone();
+        let has_cleaned_up = affected.into_iter().all(|term| terms[term].has_cleaned_up);
+        assert!(has_cleaned_up, "the cleanup was cut short");
     }
 
     pub(super) fn begin_stop(&mut self, machine: usize, order: Stop) -> oneshot::Receiver<()> {
@@ -336,13 +375,19 @@ impl Cluster {
             for (other, to) in self.addresses.iter().enumerate() {
                 let is_cut = side.contains(&one) != side.contains(&other);
                 self.network.set_cut(from.ip(), to.ip(), is_cut);
+                self.network.set_rejected(from.ip(), to.ip(), false);
             }
         }
+    }
 
-        // An isolated holder cannot tell its successor that it needs more than the margin to stop.
-        if !self.journal.cleanup.is_zero() {
-            for machine in side {
-                self.with_open_terms(*machine, |term| term.may_overlap = true);
+    /// Like [`partition`](Self::partition), with a firewall that resets and rejects connections.
+    pub(super) fn reject(&mut self, side: &[usize]) {
+        self.partition(side);
+        self.note("the firewall rejects".to_owned());
+        for (one, from) in self.addresses.iter().enumerate() {
+            for (other, to) in self.addresses.iter().enumerate() {
+                let is_cut = side.contains(&one) != side.contains(&other);
+                self.network.set_rejected(from.ip(), to.ip(), is_cut);
             }
         }
     }

@@ -26,10 +26,9 @@ struct Service {
 }
 
 impl Service {
-    /// Starts the nodes, oldest first. Each needs a majority of them to join.
+    /// Starts the nodes, oldest first.
     fn start(seed: u64, size: usize) -> Self {
-        let mut cluster = Cluster::new(seed, size, Duration::ZERO);
-        cluster.members_min = Some(size / 2 + 1);
+        let cluster = Cluster::new(seed, size, Duration::ZERO);
         let mut service = Self {
             cluster,
             rooms: Rooms::default(),
@@ -167,13 +166,8 @@ impl Service {
                 panic!("{machine}: {problems:?}");
             };
             assert!(!problem.blocks_readiness, "{problem}");
-            assert!(
-                problem
-                    .detail
-                    .as_ref()
-                    .unwrap()
-                    .starts_with(&format!("n{other};"))
-            );
+            let detail = problem.detail.as_ref().unwrap();
+            assert!(detail.starts_with(&format!("n{other} through")), "{detail}");
         }
 
         self.cluster.cut_path(ends, false);

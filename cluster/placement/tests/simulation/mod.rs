@@ -19,6 +19,7 @@
 //! | `scale` | Many names, members and monitors on one node |
 //! | `histories` | Random sequences of operations and faults |
 //! | `holders` | Which nodes are ready and hold work, under broken links, pauses and failing starts |
+//! | `quorum` | Founding, holding and yielding for singletons, keys and items, and the time of a failover |
 //! | `hosts` | Hosts and keepers through shutdowns and deploys, and with many items |
 //! | `keepers` | Keepers whose items are slow to start or stop, or fail |
 //! | `trees` | A tree as a singleton, which exits, fails to start or hangs |
@@ -51,6 +52,7 @@ mod needless_waits;
 mod network;
 mod process;
 mod program;
+mod quorum;
 mod rooms;
 mod routes;
 mod scale;

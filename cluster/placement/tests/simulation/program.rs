@@ -27,10 +27,11 @@ pub(super) const WORKERS: &str = "workers";
 pub(super) struct Term {
     pub(super) machine: usize,
     pub(super) started_at: Duration,
-    /// When the cleanup finished, or the process was killed.
+    /// When the cleanup finished, or the actor or its process was killed.
     pub(super) ended_at: Option<Duration>,
     pub(super) has_name: bool,
     pub(super) is_stopping: bool,
+    pub(super) has_cleaned_up: bool,
     /// Whether a fault keeps this holder from stopping within the margin.
     pub(super) may_overlap: bool,
 }
@@ -82,6 +83,7 @@ impl Actor for Leader {
             ended_at: None,
             has_name: self.groups.register(LEADER, &cx.myself()).is_ok(),
             is_stopping: false,
+            has_cleaned_up: false,
             may_overlap: false,
         });
         Ok(())
@@ -98,7 +100,17 @@ impl Actor for Leader {
         };
         self.journal.terms.locked()[term].is_stopping = true;
         sleep(self.journal.cleanup).await;
-        self.journal.terms.locked()[term].ended_at = Some(now());
+        let mut terms = self.journal.terms.locked();
+        terms[term].ended_at = Some(now());
+        terms[term].has_cleaned_up = true;
+    }
+}
+
+impl Drop for Leader {
+    fn drop(&mut self) {
+        if let Some(term) = self.term {
+            self.journal.terms.locked()[term].ended_at.get_or_insert(now());
+        }
     }
 }
 

@@ -6,6 +6,7 @@ use tokio::{
     task::yield_now,
     time::{Instant, sleep, timeout},
 };
+use treewarden_membership::swim::NodeId;
 
 use super::{
     Shared,
@@ -23,7 +24,7 @@ use crate::{
         pipe::{self, HasQueue, stopped},
         read_timeouts::ReadTimeouts,
     },
-    counters::{LinkCount, LinkCounters, Refused},
+    counters::{LinkCount, Refused},
     error::LinkError,
     frame::{Decoder, FRAME_BYTES_MAX},
     inbound::TURN_MESSAGES,
@@ -106,7 +107,7 @@ pub(crate) async fn drive(peer: Arc<Peer>, links: Arc<Shared>, mut pause: Durati
                 // frames.
                 return pipe::linger(greeted.reader, &LinkError::ShutDown, &links.config).await;
             }
-            note_end(&links.counters, &why);
+            note_end(&links, &peer.id, &why);
             pipe::linger(greeted.reader, &why, &links.config).await;
             why
         }
@@ -220,8 +221,13 @@ async fn receive(
     }
 }
 
-/// Counts a link that did not end gracefully.
-pub(crate) fn note_end(counters: &LinkCounters, why: &LinkError) {
+/// Counts a link that did not end gracefully, and reports it if its node may have crashed.
+pub(crate) fn note_end(links: &Shared, node: &NodeId, why: &LinkError) {
+    if let LinkError::Io(_) = why {
+        links.directory.note_broken_link(node);
+    }
+
+    let counters = &links.counters;
     match why {
         LinkError::Goodbye | LinkError::ShutDown | LinkError::NodeDown | LinkError::Replaced => {}
         LinkError::Frame(_) | LinkError::Rules(_) => {

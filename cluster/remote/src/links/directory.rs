@@ -31,6 +31,11 @@ pub trait Directory: Send + Sync + 'static {
         true
     }
 
+    /// Reports that the connection of an open link to `node` was closed or reset without a goodbye,
+    /// as happens when a process is killed. It must not block.
+    #[doc(hidden)]
+    fn note_broken_link(&self, _node: &NodeId) {}
+
     /// Returns whether this node uses relays around broken connections, and acts as one.
     #[doc(hidden)]
     fn has_relays(&self) -> bool {

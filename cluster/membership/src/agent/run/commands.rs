@@ -13,7 +13,7 @@ use crate::agent::transport::DatagramTransport;
 use crate::agent::view::lock;
 use crate::datagram::{Key, KeyError, Keyring};
 use crate::partition::LeaseAnswer;
-use crate::swim::{Candidacy, Metadata, NodeId, NodeName, canonical};
+use crate::swim::{Candidacy, Metadata, NodeId, NodeName, Resolved, canonical};
 
 pub(super) type Answer = oneshot::Sender<Result<(), AgentCallError>>;
 
@@ -41,10 +41,11 @@ pub(in crate::agent) enum Command {
     Heard(SocketAddr, Vec<Vec<u8>>, oneshot::Sender<Vec<Vec<u8>>>),
     /// Requests the keyring, for a gossip stream.
     Keyring(oneshot::Sender<Option<Keyring>>),
-    InTouch(Duration, oneshot::Sender<bool>),
+    ContactLeft(Duration, oneshot::Sender<Option<Duration>>),
     IsConfirmed(Duration, Option<NodeId>, oneshot::Sender<bool>),
-    IsSilent(NodeId, Duration, oneshot::Sender<bool>),
     Refused(NodeId),
+    /// The host of a seed has refused the connection that was attempted at this time.
+    Vacant(SocketAddr, Duration),
     /// Publishes the epoch of a singleton term that starts on this node.
     Epoch(u64),
     Candidacies(Vec<Candidacy>),
@@ -103,14 +104,11 @@ impl<T: DatagramTransport> Driver<T> {
             }
 
             Command::Stats(answer) => drop(answer.send(self.stats())),
-            Command::InTouch(within, answer) => {
-                let _ = answer.send(self.machine.is_in_touch(now, within));
+            Command::ContactLeft(within, answer) => {
+                let _ = answer.send(self.machine.contact_left(now, within));
             }
             Command::IsConfirmed(within, witness, answer) => {
                 let _ = answer.send(self.machine.is_confirmed(now, within, witness.as_ref()));
-            }
-            Command::IsSilent(id, within, answer) => {
-                let _ = answer.send(self.machine.is_silent(now, &id, within));
             }
 
             // The member's host has refused a connection, so its process has probably exited.
@@ -130,12 +128,20 @@ impl<T: DatagramTransport> Driver<T> {
                     .filter_map(|packet| self.machine.handle_stream(now, from, packet).ok());
                 let _ = answer.send(responses.flatten().collect());
             }
+            Command::Vacant(addr, asked_at) => {
+                self.machine.handle_vacant(now, addr, now.saturating_sub(asked_at));
+            }
             Command::Keyring(answer) => drop(answer.send(self.keyring())),
             Command::Seeds(found) => {
                 self.stats.seeds_failed += found.failed;
-                let addrs: Vec<_> = found.addrs.into_iter().map(canonical).collect();
+                let resolved = Resolved {
+                    addrs: found.addrs.into_iter().map(canonical).collect(),
+                    changing: found.changing.into_iter().map(canonical).collect(),
+                    unresolved: found.unresolved,
+                };
+
                 // While this member is down, the call fails but still stores the addresses.
-                let _ = self.machine.join_resolved(now, &addrs);
+                let _ = self.machine.join_resolved(now, resolved);
             }
         }
     }

@@ -15,6 +15,7 @@ use super::config::Rejoin;
 use super::fresh_boot;
 use super::handle::AgentStats;
 use super::lease::LeaseDesk;
+use super::refusals::PortChecks;
 use super::socket::SocketsGuard;
 use super::solitude::Solitude;
 use super::streams::Streams;
@@ -44,6 +45,7 @@ pub(super) struct Conduct {
     pub(super) rejoin: Rejoin,
     pub(super) lease: LeaseDesk,
     pub(super) streams: Streams,
+    pub(super) port_checks: PortChecks,
     pub(super) solitude: Solitude,
 }
 
@@ -282,6 +284,11 @@ impl<T: DatagramTransport> Driver<T> {
             let keyring = self.keyring();
             self.conduct.streams.call(call, keyring);
         }
+        while let Some(addr) = self.machine.poll_port_check() {
+            if self.transport.is_open(addr) {
+                self.conduct.port_checks.start(addr, self.clock.now());
+            }
+        }
     }
 
     /// Updates the shared view, then publishes the event to subscribers.
@@ -338,6 +345,7 @@ impl<T: DatagramTransport> Driver<T> {
         let row = self.machine.member(name);
         let mut view = lock(&self.view);
         view.epoch_seen = self.machine.epoch_seen();
+        view.has_quorum_of_seeds = self.machine.has_quorum_of_seeds();
         view.set(name, row);
     }
 

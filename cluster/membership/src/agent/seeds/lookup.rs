@@ -4,7 +4,7 @@
 //! file that fails keeps its previous addresses, so that the cluster survives a DNS outage.
 
 use std::{
-    collections::HashMap,
+    collections::{HashMap, HashSet},
     fmt::{self, Debug},
     future::Future,
     io,
@@ -77,6 +77,10 @@ impl Resolver for SystemResolver {
 pub(in crate::agent) struct Found {
     /// All current addresses, without duplicates.
     pub(in crate::agent) addrs: Vec<SocketAddr>,
+    /// The addresses of the names that have listed several nodes.
+    pub(in crate::agent) changing: Vec<SocketAddr>,
+    /// The number of names without any address.
+    pub(in crate::agent) unresolved: usize,
     /// The number of unresolved names, unreadable files, invalid entries and excess addresses.
     pub(in crate::agent) failed: u64,
 }
@@ -96,6 +100,8 @@ pub(super) struct Lookup {
     seeds: Vec<Seed>,
     resolver: Arc<dyn Resolver>,
     names: HashMap<String, Vec<SocketAddr>>,
+    /// The names that have listed several nodes at some time.
+    changing_names: HashSet<String>,
     lists: HashMap<PathBuf, List>,
     /// The failures of the previous lookup, which have already been logged.
     told: Vec<String>,
@@ -107,6 +113,7 @@ impl Lookup {
             seeds,
             resolver,
             names: HashMap::new(),
+            changing_names: HashSet::new(),
             lists: HashMap::new(),
             told: Vec::new(),
         }
@@ -122,6 +129,8 @@ impl Lookup {
             }
         }
         self.names = round.names;
+        self.changing_names
+            .retain(|name| self.names.contains_key(name));
         for failure in &round.failures {
             if !self.told.contains(failure) {
                 tracing::warn!("{failure}");
@@ -151,6 +160,18 @@ impl Lookup {
                 self.names.remove(host).unwrap_or_default()
             }
         };
+
+        // One node can have an address of each IP version.
+        let distinct: HashSet<&SocketAddr> = addrs.iter().collect();
+        let version_4 = distinct.iter().filter(|addr| addr.is_ipv4()).count();
+        if version_4.max(distinct.len() - version_4) > 1 {
+            self.changing_names.insert(host.to_owned());
+        }
+        if self.changing_names.contains(host) {
+            round.found.changing.extend(addrs.iter().take(ADDRS_MAX));
+        }
+
+        round.found.unresolved += usize::from(addrs.is_empty());
         round.take(&addrs);
         round.names.insert(host.to_owned(), addrs);
     }

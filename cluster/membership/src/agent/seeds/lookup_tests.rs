@@ -48,9 +48,14 @@ fn addr(last: u16) -> SocketAddr {
     ([10, 0, high, low], 7946).into()
 }
 
-fn found(addrs: impl IntoIterator<Item = u16>, failed: u64) -> Found {
-    let addrs = addrs.into_iter().map(addr).collect();
-    Found { addrs, failed }
+fn found(addrs: impl IntoIterator<Item = u16>, failed: u64) -> (Vec<SocketAddr>, u64) {
+    (addrs.into_iter().map(addr).collect(), failed)
+}
+
+/// Returns the addresses and the number of failures.
+async fn look(lookup: &mut Lookup) -> (Vec<SocketAddr>, u64) {
+    let Found { addrs, failed, .. } = lookup.look().await;
+    (addrs, failed)
 }
 
 fn lookup<const N: usize>(seeds: [&str; N]) -> (Arc<Names>, Lookup) {
@@ -82,6 +87,18 @@ impl Scratch {
 }
 
 #[tokio::test]
+async fn name_that_has_listed_several_nodes_stays_a_changing_one() {
+    let (names, mut lookup) = lookup(["headless:7946", "one:7946", "nowhere:7946"]);
+    names.say("one:7946", [9]);
+    let first = lookup.look().await;
+    assert_eq!(first.changing, [1, 2, 3].map(addr));
+    assert_eq!(first.unresolved, 1);
+
+    names.say("headless:7946", [3]);
+    assert_eq!(lookup.look().await.changing, [addr(3)]);
+}
+
+#[tokio::test]
 async fn failed_name_does_not_affect_the_other_seeds() {
     let (_, mut lookup) = lookup([
         "nowhere:1",
@@ -89,50 +106,50 @@ async fn failed_name_does_not_affect_the_other_seeds() {
         "10.0.0.3:7946",
         "10.0.0.4:7946",
     ]);
-    assert_eq!(lookup.look().await, found([1, 2, 3, 4], 1), "each once");
+    assert_eq!(look(&mut lookup).await, found([1, 2, 3, 4], 1), "each once");
 }
 
 #[tokio::test(start_paused = true)]
 async fn hanging_name_times_out_and_other_seeds_resolve() {
     let (_, mut lookup) = lookup(["mute:7946", "headless:7946"]);
-    let looked = tokio::time::timeout(Duration::from_secs(60), lookup.look()).await;
+    let looked = tokio::time::timeout(Duration::from_secs(60), look(&mut lookup)).await;
     assert_eq!(looked, Ok(found([1, 2, 3], 1)));
 }
 
 #[tokio::test]
 async fn addresses_are_replaced_on_success_and_kept_on_failure() {
     let (names, mut lookup) = lookup(["headless:7946", "10.0.0.9:7946"]);
-    assert_eq!(lookup.look().await, found([1, 2, 3, 9], 0));
+    assert_eq!(look(&mut lookup).await, found([1, 2, 3, 9], 0));
     names.say("headless:7946", [3, 4]);
-    assert_eq!(lookup.look().await, found([3, 4, 9], 0));
+    assert_eq!(look(&mut lookup).await, found([3, 4, 9], 0));
     names.forget("headless:7946");
     for _ in 0..2 {
-        assert_eq!(lookup.look().await, found([3, 4, 9], 1));
+        assert_eq!(look(&mut lookup).await, found([3, 4, 9], 1));
     }
     names.say("headless:7946", []);
-    assert_eq!(lookup.look().await, found([9], 0));
+    assert_eq!(look(&mut lookup).await, found([9], 0));
 }
 
 #[tokio::test]
 async fn addresses_beyond_the_limit_are_counted() {
     let (names, mut lookup) = lookup(["headless:7946"]);
     names.say("headless:7946", 0..1030);
-    assert_eq!(lookup.look().await, found(0..1024, 6));
+    assert_eq!(look(&mut lookup).await, found(0..1024, 6));
 }
 
 #[tokio::test]
 async fn seed_file_is_resolved_and_invalid_entries_are_counted() {
     let file = Scratch::new("list");
     let (_, mut lookup) = file.lookup();
-    assert_eq!(lookup.look().await, found([], 1), "it need not exist yet");
+    assert_eq!(look(&mut lookup).await, found([], 1), "it need not exist yet");
     let text = "# the first rack\n10.0.0.9:7946, headless:7946\nnonsense file:other\n";
     std::fs::write(&file.0, text).unwrap();
-    assert_eq!(lookup.look().await, found([9, 1, 2, 3], 2));
+    assert_eq!(look(&mut lookup).await, found([9, 1, 2, 3], 2));
     std::fs::write(&file.0, "10.0.0.8:7946").unwrap();
-    assert_eq!(lookup.look().await, found([8], 0));
+    assert_eq!(look(&mut lookup).await, found([8], 0));
     std::fs::write(&file.0, "x".repeat(256 * 1024 + 1)).unwrap();
     assert_eq!(
-        lookup.look().await,
+        look(&mut lookup).await,
         found([8], 1),
         "it is too long, and what was read last holds on"
     );
@@ -160,7 +177,7 @@ async fn seed_file_accepts_common_encodings_and_line_endings() {
     ] {
         std::fs::write(&file.0, &bytes).unwrap();
         let text = String::from_utf8_lossy(&bytes);
-        assert_eq!(lookup.look().await, found([1, 2], 0), "{text:?}");
+        assert_eq!(look(&mut lookup).await, found([1, 2], 0), "{text:?}");
     }
 }
 
@@ -178,7 +195,7 @@ async fn hanging_file_blocks_no_other_seed_and_uses_one_thread() {
     ];
     let mut lookup = Lookup::new(seeds, names);
     for _ in 0..3 {
-        assert_eq!(lookup.look().await, found([1, 2, 3], 1));
+        assert_eq!(look(&mut lookup).await, found([1, 2, 3], 1));
         assert_eq!(lookup.reads_running(), 1);
     }
     // Lets the thread end.

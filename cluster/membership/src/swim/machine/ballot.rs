@@ -6,14 +6,15 @@
 //! only if it also follows from their responses. That takes one round trip.
 //!
 //! A voter can be cut off before it learns the result. These pings are therefore flagged, and the
-//! voter remembers which members it has voted out, for its [rejoin](super::rejoin).
+//! voter remembers which members it has voted out, for its [rejoin](super::rejoin). For a while,
+//! its responses also give those members no [contact](super::quorum_contact).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::Machine;
 use super::verdicts::{ASKED_AT_ONCE, WAIT_LEAST};
-use crate::partition::{Peer, Verdict, View};
+use crate::partition::{Verdict, View};
 use crate::swim::identity::NodeId;
 use crate::swim::table::{Group, Member, RowIndex};
 use crate::swim::timers::Timer;
@@ -46,14 +47,13 @@ impl Machine {
     /// That needs no ballot if the verdict does not depend on any other member's vote.
     pub(super) fn is_carried(&self, verdict: Verdict, view: &View) -> bool {
         let votes = self.ballot.as_ref().map(|ballot| &ballot.votes);
-        let has_voted =
-            |peer: &Peer| peer.id == self.id || votes.is_some_and(|votes| votes.contains(&peer.id));
+        let has_voted = |id: &NodeId| *id == self.id || votes.is_some_and(|votes| votes.contains(id));
 
         let mut recount = view.clone();
-        let (voters, others): (Vec<_>, Vec<_>) = recount.reachable.drain(..).partition(has_voted);
+        let (voters, others): (Vec<_>, Vec<_>) = recount.reachable.drain(..).partition(|peer| has_voted(&peer.id));
         recount.reachable = voters;
         recount.silent.extend(others);
-        self.policy.decide(&recount) == verdict
+        self.correct_by_seeds(self.policy.decide(&recount), &has_voted) == verdict
     }
 
     /// Starts a ballot unless one is in progress, and pings the next batch of members.
@@ -121,7 +121,15 @@ impl Machine {
         for slot in self.table.group(Group::Unreachable).to_vec() {
             if let Some(member) = self.table.get_mut(slot) {
                 member.is_voted_out = true;
+                member.voted_out_at = Some(self.now.into());
             }
         }
+    }
+
+    /// Returns whether this member has voted against another so recently that a verdict may be on its
+    /// way. The other member's refutation does not change that.
+    pub(super) fn is_bound_by_vote(&self, slot: RowIndex) -> bool {
+        let voted_at = self.table.get(slot).and_then(|member| member.voted_out_at);
+        voted_at.is_some_and(|at| Duration::from(at) + self.config.contact_interval > self.now)
     }
 }

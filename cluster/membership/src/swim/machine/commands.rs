@@ -13,6 +13,7 @@ use crate::swim::event::{Event, MemberInfo};
 use crate::swim::identity::{BootUid, NodeName};
 use crate::swim::metadata::{Metadata, MetadataError, RECORD_BYTES_MAX, Record};
 use crate::swim::notice::NoticeError;
+use crate::swim::seed_list::Resolved;
 use crate::swim::table::Group;
 use crate::swim::timers::Timer;
 use crate::swim::wire::{bytes_of_omission, epoch_of, record_bytes, trailing_bytes};
@@ -85,30 +86,31 @@ impl Machine {
         self.try_contacts(now)
     }
 
-    /// Like [`join`](Self::join), for addresses that change, such as the result of a DNS lookup.
-    /// They replace the addresses of the previous call.
+    /// Like [`join`](Self::join), for the result of a lookup. It replaces the previous result.
     ///
     /// # Errors
     ///
     /// The same as for [`join`](Self::join).
-    pub fn join_resolved(
-        &mut self,
-        now: Duration,
-        addresses: &[SocketAddr],
-    ) -> Result<(), CommandError> {
-        self.contacts.replace_resolved(addresses);
-        self.try_contacts(now)
+    pub fn join_resolved(&mut self, now: Duration, resolved: Resolved) -> Result<(), CommandError> {
+        if self.contacts.replace_resolved(resolved) {
+            return self.try_contacts(now);
+        }
+        match self.life {
+            Life::Up => Ok(()),
+            _ => Err(CommandError::NotUp),
+        }
     }
 
     fn try_contacts(&mut self, now: Duration) -> Result<(), CommandError> {
         self.observe(now);
-        match self.life {
-            Life::Up => {
-                self.timers.set(Timer::Contact, self.now);
-                Ok(())
-            }
-            _ => Err(CommandError::NotUp),
+        self.list_seeds();
+        if !matches!(self.life, Life::Up) {
+            return Err(CommandError::NotUp);
         }
+
+        self.timers.set(Timer::Contact, self.now);
+        self.side_changed();
+        Ok(())
     }
 
     /// Returns this member as another one would [take it over](Self::take_over).
@@ -154,6 +156,8 @@ impl Machine {
             slots.push(self.table.insert(&update, info.record.clone(), self.now));
         }
         self.probes.add_all(slots, &mut self.rng);
+        self.has_known_three |= self.cluster_size() >= 3;
+        self.list_seeds();
         self.sync.view_changed(self.now);
         Ok(())
     }
@@ -358,6 +362,7 @@ impl Machine {
         self.lives.begin(self.now);
         self.begin_boot(boot, through);
         self.former_view.sponsor = sponsor;
+        self.review_seeds();
         Ok(())
     }
 

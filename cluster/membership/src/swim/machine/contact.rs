@@ -16,6 +16,7 @@ use super::gossip::Extras;
 use super::{Life, Machine};
 use crate::swim::claim::{DownReason, State};
 use crate::swim::event::Event;
+use crate::swim::seed_list::Resolved;
 use crate::swim::table::{Group, RowIndex};
 use crate::swim::timers::Timer;
 use crate::swim::wire::Body;
@@ -36,7 +37,7 @@ pub(super) struct Contacts {
     /// Seeds that were passed to `join`, oldest first.
     said: Vec<SocketAddr>,
     /// The current results of name resolution.
-    resolved: Vec<SocketAddr>,
+    resolved: Resolved,
     /// The addresses of members that earlier boots of this process knew, oldest first.
     former: Vec<SocketAddr>,
     spoke_with_somebody: bool,
@@ -66,15 +67,26 @@ impl Contacts {
         remember(&mut self.said, addresses);
     }
 
-    /// Replaces the addresses from the previous name resolution.
-    pub(super) fn replace_resolved(&mut self, addresses: &[SocketAddr]) {
-        self.has_new_seeds |= self.resolved != addresses;
-        self.resolved.clear();
-        remember(&mut self.resolved, addresses);
+    /// Replaces the result of the previous name resolution, and returns whether it differs.
+    pub(super) fn replace_resolved(&mut self, mut resolved: Resolved) -> bool {
+        // DNS servers rotate the addresses of a name.
+        resolved.addrs.sort_unstable();
+        resolved.addrs.dedup();
+        resolved.addrs.truncate(ADDRESSES_MAX);
+        resolved.changing.sort_unstable();
+
+        let has_changed = self.resolved != resolved;
+        self.has_new_seeds |= has_changed;
+        self.resolved = resolved;
+        has_changed
+    }
+
+    pub(super) fn seed_sources(&self) -> (&[SocketAddr], &Resolved) {
+        (&self.said, &self.resolved)
     }
 
     fn seeds(&self) -> impl Iterator<Item = &SocketAddr> {
-        self.said.iter().chain(&self.resolved)
+        self.said.iter().chain(&self.resolved.addrs)
     }
 
     /// Records a contact with another member, and returns whether it is the first.
@@ -103,6 +115,14 @@ impl Machine {
         self.forget_silent_origins();
         let has_new_seeds = std::mem::take(&mut self.contacts.has_new_seeds);
 
+        // The absent seeds could found another cluster. They wait longer before they start any work
+        // than this member waits between two attempts.
+        self.review_seeds();
+        let lacks_seeds = matches!(self.life, Life::Up) && self.seeds.lacks_live_majority(&self.table);
+        if lacks_seeds {
+            self.look_for_seeds();
+        }
+
         // A member outside the cluster has no other work, so it retries more often.
         let interval = match (&self.life, self.table.group(Group::Live).len()) {
             (Life::Downed(_), _) => self.try_to_come_back(),
@@ -125,7 +145,11 @@ impl Machine {
             }
             (_, live) => {
                 self.try_the_lost(live, 1);
-                self.config.contact_interval
+                if lacks_seeds {
+                    self.config.probe_interval.min(self.config.contact_interval)
+                } else {
+                    self.config.contact_interval
+                }
             }
         };
         let jitter = self.rng.duration_below(interval / 4);
@@ -212,6 +236,7 @@ impl Machine {
     /// it was declared down.
     pub(super) fn introduce_to(&mut self, addr: SocketAddr, slot: Option<RowIndex>) {
         let seq = self.next_seq();
+        self.questions.note(seq, self.now, self.table.len());
         self.send(
             addr,
             slot,
@@ -301,6 +326,7 @@ impl Machine {
         self.probes.clear();
         self.relays.clear();
         self.ballot = None;
+        self.seeds.end_boot();
         self.sync = super::AntiEntropy::default();
         self.contacts.spoke_with_somebody = false;
         self.gossiped_at = None;

@@ -71,7 +71,7 @@ impl Machine {
     }
 
     /// Returns the standing that is appended to `body`.
-    fn standing(&self, body: &Body) -> Option<Standing> {
+    fn standing(&self, body: &Body, receiver: Option<RowIndex>) -> Option<Standing> {
         // The bodies of anti-entropy leave no spare room beside the largest record.
         let is_large = matches!(body, Body::SyncRequest { .. } | Body::SyncReply { .. });
         if is_large || !matches!(self.life, Life::Up) {
@@ -82,6 +82,8 @@ impl Machine {
             is_provisional: self.knows_too_few() && !self.policy.is_advisory(),
             has_former_view: self.former_view.size > 0,
             is_ballot: self.ballot.is_some() && matches!(body, Body::Ping { .. }),
+            is_established: self.vouches_for_cluster(),
+            has_voted_out: receiver.is_some_and(|slot| self.is_bound_by_vote(slot)),
             roster: (self.unreachable_count() > 0).then(|| self.roster()),
         })
     }
@@ -121,7 +123,7 @@ impl Machine {
         let mut packet = PacketWriter::with_standing(
             &header,
             body,
-            self.standing(body),
+            self.standing(body, receiver),
             self.config.packet_bytes_max,
         );
 

@@ -90,6 +90,10 @@ impl Machine {
     /// Emits the events, and schedules the probes and gossip, for a newly known boot.
     fn greet(&mut self, slot: RowIndex, update: &Update) {
         self.sync.view_changed(self.now);
+        self.has_known_three |= self.cluster_size() >= 3;
+        if let Some(addr) = self.table.get(slot).map(|member| member.record.addr) {
+            self.note_member_at(addr, slot);
+        }
         if !update.claim.state().is_down() {
             if let Some(member) = self.table.get(slot) {
                 let info = crate::swim::MemberInfo {
@@ -299,6 +303,7 @@ impl Machine {
         if after.is_some_and(State::is_down) {
             self.inherit_epoch();
         }
+        self.review_seed_of(slot);
     }
 
     /// Consults a waiting policy again, because a member has joined or left this side, or has
@@ -493,6 +498,7 @@ impl Machine {
             steady_for,
         );
         self.life = Life::Downed(Box::new(downed));
+        self.seeds.end_boot();
         self.timers.clear_all();
         self.broadcasts.clear();
         self.drop_notices();

@@ -9,7 +9,8 @@
 //!    [`Machine::handle_timeout`] if it is due. Packets come first, because after a pause of the
 //!    process they may refute a suspicion.
 //! 2. Send everything from [`Machine::poll_transmit`], and open a stream for everything from
-//!    [`Machine::poll_call`]. Pass the packets of streams to [`Machine::handle_stream`].
+//!    [`Machine::poll_call`]. Pass the packets of streams to [`Machine::handle_stream`]. Connect to
+//!    each address from [`Machine::poll_port_check`].
 //! 3. Pass everything from [`Machine::poll_event`] and [`Machine::poll_notice`] to the application.
 //! 4. Wait for the next datagram, or until [`Machine::poll_timeout`].
 //!
@@ -31,6 +32,7 @@ mod quorum_contact_tests;
 mod receive;
 mod rejoin;
 mod roll_call;
+mod seeds;
 mod streams;
 mod succession;
 mod sync;
@@ -50,6 +52,7 @@ use super::health::{LocalHealth, Sign};
 use super::identity::{Identity, NodeId, NodeName};
 use super::metadata::{MetadataError, Record};
 use super::notices::Notices;
+use super::seed_list::SeedList;
 use super::table::{Group, Table};
 use super::timers::{Due, RunningClock, Timer, Timers};
 use super::wire::Versions;
@@ -63,6 +66,7 @@ use probing::{Probes, Relay};
 use quorum_contact::{FormerView, Pause, Questions};
 use rejoin::{Downed, Lives};
 use roll_call::RollCall;
+use seeds::SeedWatch;
 use streams::Conversation;
 use sync::AntiEntropy;
 use verdicts::Lease;
@@ -98,6 +102,8 @@ pub struct Machine {
     candidacies: Option<Vec<super::Candidacy>>,
     /// Whether another member has known this boot.
     was_member: bool,
+    /// Whether this process has ever been in a cluster of three or more.
+    has_known_three: bool,
 
     table: Table,
     broadcasts: Broadcasts,
@@ -107,6 +113,8 @@ pub struct Machine {
     probes: Probes,
     relays: Vec<Relay>,
     contacts: Contacts,
+    seeds: SeedList,
+    seed_watch: SeedWatch,
     sync: AntiEntropy,
     gossiped_at: Option<Duration>,
     unreachable_changed_at: Duration,
@@ -174,6 +182,7 @@ impl Machine {
             epoch_seen: 0,
             candidacies: None,
             was_member: false,
+            has_known_three: false,
             table: Table::new(),
             broadcasts: Broadcasts::default(),
             notices: Notices::default(),
@@ -182,6 +191,8 @@ impl Machine {
             probes: Probes::new(&mut rng),
             relays: Vec::new(),
             contacts: Contacts::default(),
+            seeds: SeedList::new(config.contact_interval),
+            seed_watch: SeedWatch::default(),
             sync: AntiEntropy::default(),
             gossiped_at: None,
             unreachable_changed_at: now,

@@ -6,11 +6,15 @@
 //! check: have enough other members responded recently? A response is dated from when its ping was
 //! sent, so neither a one-way link nor a packet that waited in a buffer counts as contact.
 //!
-//! The check needs a majority at every cluster size. A minority with many members also detects the
+//! The check needs a majority of the members at every cluster size, and a
+//! [quorum of the seeds](crate::swim::seed_list). A minority with many members also detects the
 //! partition through its suspicions, but that can take longer than the failover on the other side.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
 use std::time::Duration;
+
+use treewarden_base::duration::capped;
 
 use super::gossip::Extras;
 use super::roll_call::BATCH_LEAST;
@@ -18,9 +22,9 @@ use super::{Life, Machine};
 use crate::partition::Peer;
 use crate::swim::claim::{Claim, State};
 use crate::swim::identity::{NodeId, NodeName};
-use crate::swim::table::{Group, RowIndex};
+use crate::swim::table::{Group, Member, RowIndex};
 use crate::swim::timers::Timer;
-use crate::swim::wire::Body;
+use crate::swim::wire::{Body, Phase, Received};
 
 /// The number of sent pings that are remembered in a cluster of any size.
 const QUESTIONS_LEAST: usize = 256;
@@ -121,60 +125,81 @@ impl Machine {
         }
     }
 
-    /// Returns whether this member has recently reached a majority of the members that are not
-    /// down, counting itself.
+    /// Returns how much longer this member is in contact without further responses, or `None` if it
+    /// is not in contact. That needs responses to pings that were sent within `within`, from a
+    /// majority of the members that are not down and from a quorum of the seeds. This member counts
+    /// for both.
     ///
-    /// A member counts if it has responded to a ping that was sent within `within`, or has become
-    /// known within that period. A member that has gone down since its response counts as part of
-    /// the cluster for that time. In a cluster of two, where neither member has a majority, the
-    /// result is always `true`. After a rejoin, the size of the previous view also applies, until
-    /// more than half that many members are known again, or a member that has kept its boot since
-    /// then has the same view as this one. The member of a working cluster through which this one
-    /// rejoined is such a member.
+    /// A member that has become known within that period counts as if it had responded. A member
+    /// that has gone down since its response counts as part of the cluster for that time. After a
+    /// rejoin, the size of the previous view also applies, until more than half that many members
+    /// are known again, or a member that has kept its boot since then has the same view as this one.
+    /// The member of a working cluster through which this one rejoined is such a member.
     ///
     /// A pause of this process that is longer than `within` voids all earlier responses. A shorter
     /// pause does not count toward their age.
     ///
-    /// This method sends pings when the responses are about to become too old. Call it several
-    /// times in each period of `within`. In a healthy cluster, it pings about half of the members
-    /// twice in each period.
-    pub fn is_in_touch(&mut self, now: Duration, within: Duration) -> bool {
+    /// This method renews the responses for the next period, so call it several times in each.
+    pub fn contact_left(&mut self, now: Duration, within: Duration) -> Option<Duration> {
         self.observe(now);
         if !matches!(self.life, Life::Up) {
-            return false;
+            return None;
         }
 
+        let within = capped(within);
+        self.keep_responses_fresh(within);
+        let age = self.now - self.contact_at(within)?;
+        Some(within.saturating_sub(age))
+    }
+
+    /// Returns whether this member is [in contact](Self::contact_left).
+    pub fn is_in_touch(&mut self, now: Duration, within: Duration) -> bool {
+        self.contact_left(now, within).is_some()
+    }
+
+    /// Returns the latest time since which a quorum has responded, if that is within `within`.
+    pub(super) fn contact_at(&self, within: Duration) -> Option<Duration> {
+        let members = self.table.iter().map(|(_, member)| member);
+        let of_members = members.flat_map(|row| row.answered_at.into_iter().chain([row.known_since]));
+        let evidence = of_members.map(Duration::from).chain(self.seeds.evidence());
+
+        let period_start = self.start_of(within, within);
+        let mut times: Vec<_> = evidence.filter(|at| *at >= period_start).collect();
+        times.push(self.now);
+        times.sort_unstable();
+        times.dedup();
+
+        // An earlier time includes all responses that a later one does.
+        let has_quorum = |at: &Duration| self.has_members_since(*at) && self.has_seeds_since(*at);
+        times[..times.partition_point(has_quorum)].last().copied()
+    }
+
+    /// Returns whether a majority of the members has responded since this time.
+    fn has_members_since(&self, since: Duration) -> bool {
+        // Neither of two members can declare the other down. That no longer holds if a third one has
+        // left, because it can return on the other side.
         let cluster_size = self.cluster_size();
-        if cluster_size <= 2 {
+        let expects_third = self.has_known_three && self.follows_seeds();
+        if cluster_size == 2 && !expects_third {
             return true;
         }
-        self.start_roll_call(within);
 
-        // A member that has just become known has had no time to respond.
-        let period_start = self.start_of(within, within);
-        let is_overdue = |slot: &RowIndex| {
-            let member = self.table.get(*slot);
-            member.is_some_and(|member| member.known_since < period_start.into())
-        };
-        let silent = self.silent_since(period_start);
-        let overdue = silent.into_iter().filter(is_overdue).count();
-
-        // A response stays valid for its period when its member fails or leaves. The pings above have
-        // only just gone to the members that take its place.
-        let responses_of = |group| {
+        // A member that has just become known has had no time to respond. A response stays valid for
+        // its period when its member fails or leaves.
+        let since = Some(since.into());
+        let count = |group| {
             let slots = self.table.group(group).iter();
             let members = slots.filter_map(|slot| self.table.get(*slot));
-            let has_answered = |at: Option<_>| at >= Some(period_start.into());
-            members
-                .filter(|member| has_answered(member.answered_at))
-                .count()
+            let is_new = |member: &Member| group == Group::Live && Some(member.known_since) >= since;
+            let present = members.filter(|member| member.answered_at >= since || is_new(member));
+            present.count()
         };
-        let present = self.live_count() - overdue + responses_of(Group::Unreachable);
-        let departed = responses_of(Group::Down);
+        let present = 1 + count(Group::Live) + count(Group::Unreachable);
+        let departed = count(Group::Down);
         (present + departed) * 2 > cluster_size + departed
     }
 
-    /// Returns whether a majority and `witness` have all responded to pings that were sent within
+    /// Returns whether a quorum and `witness` have all responded to pings that were sent within
     /// `within`, and pings those that are missing. Call it repeatedly.
     ///
     /// A member that has declared this one down states that in its response. So `true` proves that
@@ -211,38 +236,19 @@ impl Machine {
         let lacks_witness =
             witness.is_some_and(|slot| !slot.is_some_and(|slot| has_answered(&slot)));
 
+        let lacks_seeds = !self.has_seeds_since(since);
+        if lacks_seeds {
+            self.look_for_seeds();
+        }
+
+        let is_quorate = missing == 0 && !lacks_seeds;
         self.rng.shuffle(&mut silent);
-        silent.truncate(if missing > 0 { batch_size } else { 0 });
+        silent.truncate(if is_quorate { 0 } else { batch_size });
         silent.extend(witness.flatten().filter(|_| lacks_witness));
         for slot in silent {
             self.ping(slot);
         }
-        missing == 0 && !lacks_witness
-    }
-
-    /// Returns whether a boot that counts as working has responded to no ping that was sent within
-    /// `within`.
-    ///
-    /// This method sends a ping when the last response is about to become too old, so call it
-    /// repeatedly. The result is meaningful only after it has been called for a period of `within`.
-    pub fn is_silent(&mut self, now: Duration, id: &NodeId, within: Duration) -> bool {
-        self.observe(now);
-        let Some(slot) = self.table.find_boot(id) else {
-            return false;
-        };
-        let Some(member) = self.table.get(slot) else {
-            return false;
-        };
-        if !matches!(self.life, Life::Up)
-            || !matches!(member.state(), State::Alive | State::Suspect)
-        {
-            return false;
-        }
-        let answered_at = member.answered_at;
-        if answered_at < Some(self.now.saturating_sub(within / 2).into()) {
-            self.ping(slot);
-        }
-        answered_at < Some(self.now.saturating_sub(within).into())
+        is_quorate && !lacks_witness
     }
 
     /// Reports that the host of a boot refuses connections at its address, which means that the
@@ -293,12 +299,31 @@ impl Machine {
         }
     }
 
-    /// Records a member's response to a ping from this member.
-    pub(super) fn note_answer(&mut self, slot: RowIndex, seq: u64) {
-        if let Some(at) = self.questions.asked_at(seq)
-            && let Some(member) = self.table.get_mut(slot)
-        {
-            member.answered_at = member.answered_at.max(Some(at.into()));
+    /// Records the response to a ping from this member. `sender` is the row of its sender.
+    pub(super) fn note_answer(
+        &mut self,
+        from: SocketAddr,
+        sender: Option<RowIndex>,
+        seq: u64,
+        received: &Received,
+    ) {
+        let Some(asked_at) = self.questions.asked_at(seq) else {
+            return;
+        };
+
+        // A process that is leaving founds no cluster, and keeps any other from its address.
+        if received.packet.header.phase == Phase::Leaving {
+            self.seeds.note_vacant(from, asked_at);
+        }
+
+        // The ballot may have been carried without the voter's knowledge.
+        if received.standing.is_some_and(|sender| sender.has_voted_out) {
+            return;
+        }
+        if let Some(member) = sender.and_then(|slot| self.table.get_mut(slot)) {
+            member.answered_at = member.answered_at.max(Some(asked_at.into()));
+            self.seeds.note_answer(member.record.addr, asked_at);
+            self.seeds.note_answer(from, asked_at);
         }
     }
 }

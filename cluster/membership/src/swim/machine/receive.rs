@@ -86,6 +86,13 @@ impl Machine {
             return;
         }
 
+        if let Some(slot) = sender.filter(|_| packet.header.phase == Phase::Up) {
+            self.note_member_at(from, slot);
+            if standing.is_some_and(|sender| sender.is_established) {
+                self.accept_cluster();
+            }
+        }
+
         // Any sender gets an ack, but only a recognized member can make this one work for it.
         match &packet.body {
             Body::Ping { seq } => {
@@ -99,8 +106,8 @@ impl Machine {
                 self.send(from, sender, &Body::Ack { seq: *seq }, extras);
             }
             Body::Ack { seq } => {
-                if let Some(slot) = sender {
-                    self.note_answer(slot, *seq);
+                self.note_answer(from, sender, *seq, received);
+                if sender.is_some() {
                     self.count_vote(*seq, received);
                 }
 

@@ -11,6 +11,9 @@
 //!   continued with a majority of the old view has removed the losing side from its own. The losing
 //!   side therefore stays a minority, even if members of the other side move to it.
 //!
+//! Under the default policy, a [majority of the seeds](crate::swim::seed_list) also revives the
+//! cluster, whether they are down or have restarted. No other side can be serving without them.
+//!
 //! A member that has voted in a [ballot](super::ballot), but has not received the verdict, cannot
 //! tell whether its side has continued with the smaller view. It therefore must prevail in both
 //! views, and does not support the members that it has voted out.
@@ -246,9 +249,34 @@ impl Machine {
             _ => {}
         }
 
+        // A downed member with another last view sends no ack, so its own ping must do.
+        let is_response = match packet.header.phase {
+            Phase::Up => matches!(packet.body, Body::Ack { .. }),
+            Phase::Downed => true,
+            Phase::Leaving => false,
+        };
+        if is_response {
+            self.count_seed(from);
+        }
+
         // A member that had continued alone needs no vote, and would get none. Two such members
         // declare each other down when they meet.
         if is_own_majority && packet.header.phase != Phase::Leaving {
+            self.note_chance(from);
+        }
+    }
+
+    /// Records a response while this member is down, and a chance to rejoin if a majority of the
+    /// seeds has responded.
+    fn count_seed(&mut self, from: SocketAddr) {
+        self.seeds.note_answer(from, self.now);
+
+        // Only a few addresses are tried at a time, so a response counts longer in a larger cluster.
+        let intervals = 1 + (self.table.len() / BURST_DOWNED) as u32;
+        let since = self
+            .now
+            .saturating_sub(self.config.contact_interval * intervals);
+        if self.prevails_by_seeds(&|seed| seed.answered_at >= Some(since)) {
             self.note_chance(from);
         }
     }

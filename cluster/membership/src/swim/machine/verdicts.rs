@@ -77,7 +77,7 @@ impl Machine {
         }
 
         let view = self.view();
-        let verdict = self.policy.decide(&view);
+        let verdict = self.correct_by_seeds(self.policy.decide(&view), &|_| true);
 
         // These verdicts end the boots of other members, so they must not rest on old votes.
         let needs_ballot = matches!(verdict, Verdict::DownUnreachable | Verdict::AskLease);

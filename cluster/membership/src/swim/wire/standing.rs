@@ -8,9 +8,11 @@ const FLAG_PROVISIONAL: u8 = 0b01;
 const FLAG_ROSTER: u8 = 0b10;
 const FLAG_FORMER_VIEW: u8 = 0b100;
 const FLAG_BALLOT: u8 = 0b1000;
+const FLAG_ESTABLISHED: u8 = 0b1_0000;
+const FLAG_VOTED_OUT: u8 = 0b10_0000;
 
 /// The sender's standing in its cluster, for rejoins and for the vote of a partition policy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Standing {
     /// Whether the sender's view may be only a small part of the cluster. That is so if it knows no
     /// other member, or has rejoined and knows no majority of its previous view.
@@ -20,6 +22,10 @@ pub(crate) struct Standing {
     pub(crate) has_former_view: bool,
     /// Whether the response to this ping is a vote to declare the unreachable members down.
     pub(crate) is_ballot: bool,
+    /// Whether a majority of the seeds has founded the sender's cluster, and it still has a quorum.
+    pub(crate) is_established: bool,
+    /// Whether the sender has just voted to declare the receiver down.
+    pub(crate) has_voted_out: bool,
     /// The fingerprint of the members, their reachability and their roles. It is sent only while a
     /// member is unreachable.
     pub(crate) roster: Option<u32>,
@@ -27,19 +33,16 @@ pub(crate) struct Standing {
 
 impl Standing {
     pub(super) fn put(self, out: &mut Vec<u8>) {
-        let provisional = if self.is_provisional {
-            FLAG_PROVISIONAL
-        } else {
-            0
-        };
-        let roster = self.roster.map_or(0, |_| FLAG_ROSTER);
-        let former_view = if self.has_former_view {
-            FLAG_FORMER_VIEW
-        } else {
-            0
-        };
-        let ballot = if self.is_ballot { FLAG_BALLOT } else { 0 };
-        out.push(provisional | roster | former_view | ballot);
+        let flags = [
+            (self.is_provisional, FLAG_PROVISIONAL),
+            (self.roster.is_some(), FLAG_ROSTER),
+            (self.has_former_view, FLAG_FORMER_VIEW),
+            (self.is_ballot, FLAG_BALLOT),
+            (self.is_established, FLAG_ESTABLISHED),
+            (self.has_voted_out, FLAG_VOTED_OUT),
+        ];
+        let set = flags.into_iter().filter(|(is_set, _)| *is_set);
+        out.push(set.fold(0, |all, (_, flag)| all | flag));
         out.extend(self.roster.into_iter().flat_map(u32::to_le_bytes));
     }
 
@@ -54,6 +57,8 @@ impl Standing {
             is_provisional: flags & FLAG_PROVISIONAL != 0,
             has_former_view: flags & FLAG_FORMER_VIEW != 0,
             is_ballot: flags & FLAG_BALLOT != 0,
+            is_established: flags & FLAG_ESTABLISHED != 0,
+            has_voted_out: flags & FLAG_VOTED_OUT != 0,
             roster,
         })
     }
@@ -67,22 +72,18 @@ mod tests {
 
     #[test]
     fn standing_is_a_byte_of_flags_and_the_roster() {
-        let cases = [
-            ([true, false, false], None, &[0b1][..]),
-            ([false, true, false], None, &[0b100]),
-            (
-                [false, false, true],
-                Some(0x0403_0201),
-                &[0b1010, 1, 2, 3, 4],
-            ),
+        type Change = fn(&mut Standing);
+        let cases: [(Change, &[u8]); 6] = [
+            (|standing| standing.is_provisional = true, &[0b1]),
+            (|standing| standing.roster = Some(0x0403_0201), &[0b10, 1, 2, 3, 4]),
+            (|standing| standing.has_former_view = true, &[0b100]),
+            (|standing| standing.is_ballot = true, &[0b1000]),
+            (|standing| standing.is_established = true, &[0b1_0000]),
+            (|standing| standing.has_voted_out = true, &[0b10_0000]),
         ];
-        for ([is_provisional, has_former_view, is_ballot], roster, expected) in cases {
-            let standing = Standing {
-                is_provisional,
-                has_former_view,
-                is_ballot,
-                roster,
-            };
+        for (set, expected) in cases {
+            let mut standing = Standing::default();
+            set(&mut standing);
             let mut bytes = Vec::new();
             standing.put(&mut bytes);
             assert_eq!(bytes, expected);
@@ -118,6 +119,8 @@ mod tests {
                     is_provisional,
                     has_former_view,
                     is_ballot: roster.is_some(),
+                    is_established: !is_provisional,
+                    has_voted_out: has_former_view,
                     roster,
                 });
                 let bytes = PacketWriter::with_standing(&header, &body, standing, 100).finish();

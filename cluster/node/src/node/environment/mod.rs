@@ -169,9 +169,19 @@ async fn from_source(cluster: &str, variables: &mut Variables) -> Result<NodeCon
         (Some(path), None) if path.is_empty() => Err(Failure::permanent(format!(
             "{NODE_FILE} is empty; set it to the path of the node's file, or unset it"
         ))),
-        (Some(path), None) => NodeConfig::from_file(path).map_err(Failure::permanent),
+        (Some(path), None) => {
+            if variables.take(NODE_TEXT).is_some() {
+                tracing::warn!("the node ignores {NODE_TEXT}, because {NODE_FILE} is set");
+            }
+            NodeConfig::from_file(path).map_err(Failure::permanent)
+        }
 
-        (None, Some(secret)) => secret::config(cluster, &secret, variables).await,
+        (None, Some(secret)) => {
+            if variables.take(NODE_TEXT).is_some() {
+                tracing::warn!("the node ignores {NODE_TEXT}, because {SECRET} is set");
+            }
+            secret::config(cluster, &secret, variables).await
+        }
 
         (None, None) => match variables.text(NODE_TEXT)? {
             Some(text) => NodeConfig::from_toml(&text)

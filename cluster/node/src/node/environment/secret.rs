@@ -139,25 +139,29 @@ fn port_of(seed: &Seed) -> Option<u16> {
 /// the first node runs, so the host's own name is the fallback.
 async fn own_ip(seeds: &[Seed]) -> Option<IpAddr> {
     let mut loopback = None;
+    let mut has_other_machines = false;
     for seed in seeds {
         let targets = match seed {
             Seed::Addr(address) => vec![*address],
             Seed::Host(host) => match timeout(LOOKUP_TIMEOUT, lookup_host(host)).await {
                 Ok(Ok(found)) => found.collect(),
-                Ok(Err(_)) | Err(_) => continue,
+                Ok(Err(_)) | Err(_) => Vec::new(),
             },
             Seed::File(_) => continue,
         };
 
         // Debian resolves a host's own name to loopback, so the other seeds take precedence.
-        for ip in targets.into_iter().filter_map(route_to) {
+        for ip in targets.iter().copied().filter_map(route_to) {
             if !ip.is_loopback() {
                 return Some(ip);
             }
             loopback.get_or_insert(ip);
         }
+        has_other_machines |= !targets.iter().any(|target| target.ip().is_loopback());
     }
-    match loopback {
+
+    // Before its network is up, a machine reaches only itself. It would stay on loopback.
+    match loopback.filter(|_| !has_other_machines) {
         Some(ip) => Some(ip),
         None => addresses::host_ip(&addresses::host_name()?).await,
     }
