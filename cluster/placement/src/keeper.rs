@@ -200,7 +200,14 @@ async fn serve(
 /// Runs the controller for one term, until the node stops.
 ///
 /// `term` is the name of the controller and its epoch.
-async fn keep(node: &Arc<Node>, name: &str, pace: &Pace, items: &[Item], term: &(String, u64), losses: &mut Losses) {
+async fn keep(
+    node: &Arc<Node>,
+    name: &str,
+    pace: &Pace,
+    items: &[Item],
+    term: &(String, u64),
+    losses: &mut Losses,
+) {
     tracing::info!(
         keeper = term.0,
         epoch = term.1,
@@ -230,7 +237,7 @@ async fn keep(node: &Arc<Node>, name: &str, pace: &Pace, items: &[Item], term: &
     loop {
         // The pass covers everything that has happened until now, so a burst costs only one. The
         // sites are read first, so that the replicas of a new site are known.
-        let sites = sites(&groups);
+        let mut sites = sites(&groups);
         for item in replicas.refresh() {
             planner.note_change(&item);
         }
@@ -256,6 +263,16 @@ async fn keep(node: &Arc<Node>, name: &str, pace: &Pace, items: &[Item], term: &
             let start = || clean_up(node, &site.node, &names, term, pace.settling);
             cleanups.entry(site.node.clone()).or_insert_with(start);
         }
+
+        // A host that is stopping takes no requests, but its replicas run until they have cleaned up.
+        let has_host = |node: &&NodeId| sites.iter().any(|site| site.node == **node);
+        let stopping = replicas.nodes().filter(|node| !has_host(node));
+        let stopping = Vec::from_iter(stopping.map(|node| Site {
+            node: node.clone(),
+            zone: String::new(),
+            standing: Standing::Unreachable,
+        }));
+        sites.extend(stopping);
 
         // A lost node may still run its replicas. The members are read last, because the directory
         // follows them.

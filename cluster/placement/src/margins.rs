@@ -38,7 +38,11 @@ pub(super) struct LocalKeeper {
 static KEEPERS: PerProcess<Mutex<Vec<Weak<LocalKeeper>>>> = PerProcess::new(Mutex::default);
 
 impl LocalKeeper {
-    pub(super) fn publish(node: &Arc<Node>, name: &Arc<str>, config: &SingletonConfig) -> Arc<Self> {
+    pub(super) fn publish(
+        node: &Arc<Node>,
+        name: &Arc<str>,
+        config: &SingletonConfig,
+    ) -> Arc<Self> {
         let keeper = Arc::new(Self {
             node: Arc::downgrade(node),
             name: name.clone(),

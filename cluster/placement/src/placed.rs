@@ -101,7 +101,11 @@ mod tests {
                     target: number.to_string(),
                 };
                 let kill = Box::new(|| ());
-                let actor = Entered { address, is_gone, kill };
+                let actor = Entered {
+                    address,
+                    is_gone,
+                    kill,
+                };
                 children.insert(
                     number.to_string(),
                     Placed {

@@ -18,6 +18,8 @@ pub(super) struct Replicas {
     nodes: BTreeMap<String, Vec<NodeId>>,
     /// The content of `nodes`, as the planner takes it.
     placed: BTreeSet<Assignment>,
+    /// The number of entries of `placed` on each node that has any.
+    counts: BTreeMap<NodeId, usize>,
     outdated: BTreeSet<String>,
 }
 
@@ -30,6 +32,7 @@ impl Replicas {
             missed: 0,
             nodes: without_nodes.collect(),
             placed: BTreeSet::new(),
+            counts: BTreeMap::new(),
             outdated: items,
         }
     }
@@ -42,6 +45,11 @@ impl Replicas {
     /// Returns the number of an item's replicas as of the last [`refresh`](Self::refresh).
     pub(super) fn count(&self, item: &str) -> usize {
         self.nodes.get(item).map_or(0, Vec::len)
+    }
+
+    /// Iterates over the nodes that had a replica at the last [`refresh`](Self::refresh).
+    pub(super) fn nodes(&self) -> impl Iterator<Item = &NodeId> {
+        self.counts.keys()
     }
 
     /// Waits for a change of an item or a host. Returns `None` when the node has stopped. Cancel safe.
@@ -84,11 +92,17 @@ impl Replicas {
             let nodes: Vec<_> = members.map(|member| member.address.node).collect();
             let before = self.nodes.insert(item.clone(), nodes.clone());
             for node in before.into_iter().flatten() {
-                self.placed.remove(&(item.clone(), node));
+                if self.placed.remove(&(item.clone(), node.clone())) {
+                    *self.counts.entry(node).or_default() -= 1;
+                }
             }
-            self.placed
-                .extend(nodes.into_iter().map(|node| (item.clone(), node)));
+            for node in nodes {
+                if self.placed.insert((item.clone(), node.clone())) {
+                    *self.counts.entry(node).or_default() += 1;
+                }
+            }
         }
+        self.counts.retain(|_, count| *count > 0);
         std::mem::take(&mut self.outdated)
     }
 }

@@ -358,7 +358,10 @@ impl AgentHandle {
     /// Contacts these addresses like resolved seeds. They replace those of the previous call.
     #[doc(hidden)]
     pub async fn contact(&self, addrs: Vec<SocketAddr>) {
-        let found = super::seeds::Found { addrs, ..Default::default() };
+        let found = super::seeds::Found {
+            addrs,
+            ..Default::default()
+        };
         let _ = self.commands.send(Command::Seeds(found)).await; // The agent may have stopped.
     }
 

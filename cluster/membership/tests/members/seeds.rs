@@ -45,7 +45,13 @@ fn resolved_addresses_replace_the_previous_ones() {
     for number in 2..3000 {
         let now_stands_for = [addr(number), addr(number + 1)];
         machine
-            .join_resolved(Duration::ZERO, Resolved { addrs: now_stands_for.to_vec(), ..Resolved::default() })
+            .join_resolved(
+                Duration::ZERO,
+                Resolved {
+                    addrs: now_stands_for.to_vec(),
+                    ..Resolved::default()
+                },
+            )
             .unwrap();
     }
     let tried = tried(&mut machine, Duration::from_secs(10));

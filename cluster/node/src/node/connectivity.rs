@@ -77,7 +77,13 @@ impl Connectivity {
     /// Evaluates the current state. `members` is the number of reachable members, including this one
     /// and those without links. It is 0 while this node is down. `has_seeds` is whether they are a
     /// quorum of the seeds.
-    pub(super) fn observe(&mut self, now: Duration, members: usize, has_seeds: bool, nodes: &[Neighbor]) -> Verdict {
+    pub(super) fn observe(
+        &mut self,
+        now: Duration,
+        members: usize,
+        has_seeds: bool,
+        nodes: &[Neighbor],
+    ) -> Verdict {
         // Not every node has a reason to call this one, but some node always has.
         let is_called = nodes.iter().any(|node| node.link.is_called);
         let fails = |node: &&Neighbor| node.link.is_broken || !is_called;

@@ -208,7 +208,8 @@ impl Inner {
             connectivity.outlive_others();
         }
         let now = readiness.started.elapsed();
-        let verdict = connectivity.observe(now, members, self.agent.has_quorum_of_seeds(), &neighbors);
+        let verdict =
+            connectivity.observe(now, members, self.agent.has_quorum_of_seeds(), &neighbors);
 
         if verdict.join == Join::Complete {
             let has_joined = &readiness.has_joined;
@@ -289,7 +290,8 @@ impl Inner {
             return vec![problem("membership", reason).with_detail(detail)];
         }
 
-        let needs_seeds = "it needs a majority of its seeds; start them, or correct the list on all nodes";
+        let needs_seeds =
+            "it needs a majority of its seeds; start them, or correct the list on all nodes";
         if verdict.join == Join::AwaitsSeeds {
             let reason = "this node has not joined its cluster";
             return vec![problem("membership", reason).with_detail(needs_seeds)];

@@ -103,7 +103,10 @@ impl SingletonConfig {
     /// Returns how long the work may take to stop after its contact has ended. The rest of the margin
     /// lets the kill take effect.
     pub(super) fn stopping_time(&self) -> Duration {
-        let rest = self.margin.saturating_sub(self.contact).max(self.margin / 8);
+        let rest = self
+            .margin
+            .saturating_sub(self.contact)
+            .max(self.margin / 8);
         capped(rest - rest / 4)
     }
 

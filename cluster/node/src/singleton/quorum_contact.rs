@@ -186,7 +186,8 @@ impl Checks {
     async fn run(self) {
         let mut part = self.part.clone();
         while part.wait_for(|part| *part != Part::Bystander).await.is_ok() {
-            let has_no_part = async { part.wait_for(|part| *part == Part::Bystander).await.is_ok() };
+            let has_no_part =
+                async { part.wait_for(|part| *part == Part::Bystander).await.is_ok() };
             tokio::select! {
                 biased;
                 has_handle = has_no_part => if !has_handle {

@@ -257,7 +257,9 @@ impl Cluster {
         let has_peers = self.addresses.len() > 1 && !std::mem::take(&mut self.founds);
         let seeds = match self.seeds {
             _ if !has_peers => Vec::new(),
-            Seeds::First(count) => Vec::from_iter(self.addresses[..count].iter().copied().map(Seed::Addr)),
+            Seeds::First(count) => {
+                Vec::from_iter(self.addresses[..count].iter().copied().map(Seed::Addr))
+            }
             Seeds::Name => vec![Seed::Host("nodes:7001".to_owned())],
         };
         self.name.0.locked().insert(address);

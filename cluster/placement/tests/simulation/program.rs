@@ -109,7 +109,9 @@ impl Actor for Leader {
 impl Drop for Leader {
     fn drop(&mut self) {
         if let Some(term) = self.term {
-            self.journal.terms.locked()[term].ended_at.get_or_insert(now());
+            self.journal.terms.locked()[term]
+                .ended_at
+                .get_or_insert(now());
         }
     }
 }

@@ -153,16 +153,24 @@ impl Service {
     }
 
     fn kill_nodes(&mut self, machines: &[usize]) {
-        machines.iter().for_each(|machine| self.cluster.kill(*machine));
+        machines
+            .iter()
+            .for_each(|machine| self.cluster.kill(*machine));
     }
 
     /// Asks each key once, and returns whether all have answered within the time.
-    fn call_keys(&mut self, machine: usize, within: Duration) -> tokio::sync::oneshot::Receiver<bool> {
+    fn call_keys(
+        &mut self,
+        machine: usize,
+        within: Duration,
+    ) -> tokio::sync::oneshot::Receiver<bool> {
         let node = self.cluster.program(machine).node.clone();
         self.cluster.spawn(machine, async move {
             let keys = node.groups().keyed::<Locate>("keys");
             let keys = Vec::from_iter((0..KEYS).map(|key| keys.of(format!("key/{key}"))));
-            let asks = keys.iter().map(async |key| key.ask(Locate).timeout(within).await);
+            let asks = keys
+                .iter()
+                .map(async |key| key.ask(Locate).timeout(within).await);
             join_all(asks).await.iter().all(Result::is_ok)
         })
     }
@@ -174,7 +182,8 @@ impl Service {
             for machine in self.cluster.nodes() {
                 drop(self.call_keys(machine, 5 * SECOND));
             }
-            self.cluster.run_for((end - self.cluster.now).min(5 * SECOND));
+            self.cluster
+                .run_for((end - self.cluster.now).min(5 * SECOND));
             self.check();
         }
     }
@@ -262,7 +271,9 @@ fn no_work_runs_twice_and_the_service_returns_in_random_histories() {
 
         service.cluster.partition(&[]);
         let running = service.cluster.running();
-        service.start_nodes(&Vec::from_iter((0..machines).filter(|one| !running.contains(one))));
+        service.start_nodes(&Vec::from_iter(
+            (0..machines).filter(|one| !running.contains(one)),
+        ));
         service.until_serving();
     });
 }
@@ -291,7 +302,10 @@ fn shrunk_cluster_yields_when_its_stopped_seeds_are_out_of_reach() {
     service.run_for(10 * SECOND);
     service.until_served_on(&[0, 1, 2]);
     let problems = service.cluster.problems(3, "membership");
-    assert!(problems[0].contains("a majority of its seeds"), "{problems:?}");
+    assert!(
+        problems[0].contains("a majority of its seeds"),
+        "{problems:?}"
+    );
 
     service.cluster.partition(&[]);
     service.run_for(10 * SECOND);
@@ -377,7 +391,10 @@ fn all_keys_answer_soon_after_a_kill() {
                 }
             }
             let took = service.cluster.now - killed_at;
-            assert!(took <= limit * MILLISECOND, "{took:?} with a margin of {margin} ms");
+            assert!(
+                took <= limit * MILLISECOND,
+                "{took:?} with a margin of {margin} ms"
+            );
             service.check();
         }
     });

@@ -217,13 +217,20 @@ fn restart_of_all_seeds_founds_no_second_cluster() {
     for wait in [SHORT, LONG] {
         let [stop, start] = [Step::Stop(0..3), Step::Start(0..3)].map(|step| (step, wait));
         cluster.run(&[stop.clone(), start.clone()]).unwrap();
-        cluster.run(&[stop, (Step::Cut(0..3), BRIEF), start]).unwrap();
+        cluster
+            .run(&[stop, (Step::Cut(0..3), BRIEF), start])
+            .unwrap();
     }
 }
 
 #[test]
 fn node_that_returns_beside_a_partition_makes_no_second_holder() {
-    for seeds in [Seeds::First(1), Seeds::First(2), Seeds::First(3), Seeds::Name] {
+    for seeds in [
+        Seeds::First(1),
+        Seeds::First(2),
+        Seeds::First(3),
+        Seeds::Name,
+    ] {
         let history = [
             (Step::Stop(1..2), LONG),
             (Step::Cut(0..1), BRIEF),
@@ -258,7 +265,11 @@ fn voter_that_misses_a_verdict_gives_the_old_holder_no_contact() {
             (Step::Cut(0..2), Wait::For(Duration::from_millis(millis))),
             (Step::Cut(0..1), BRIEF),
         ];
-        let mirrored = [history[0].clone(), (Step::Cut(1..2), history[1].1), history[2].clone()];
+        let mirrored = [
+            history[0].clone(),
+            (Step::Cut(1..2), history[1].1),
+            history[2].clone(),
+        ];
         for history in [history, mirrored] {
             cluster(3, 3, Seeds::First(3)).run(&history).unwrap();
         }

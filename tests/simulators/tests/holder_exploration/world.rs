@@ -218,7 +218,8 @@ impl World {
         let is_due = |process: &Process| process.look_up_at <= now;
         let looks_up =
             self.seeds == Seeds::Name && self.hosts[machine].process.as_ref().is_some_and(is_due);
-        let listed = looks_up.then(|| Vec::from_iter(self.hosts.iter().flat_map(|host| host.listed)));
+        let listed =
+            looks_up.then(|| Vec::from_iter(self.hosts.iter().flat_map(|host| host.listed)));
         let Some(process) = &mut self.hosts[machine].process else {
             return;
         };
@@ -233,7 +234,11 @@ impl World {
             // A member that is down keeps the addresses too.
             let _ = process.membership.join_resolved(now, resolved);
         }
-        if process.membership.poll_timeout().is_some_and(|due| due <= now) {
+        if process
+            .membership
+            .poll_timeout()
+            .is_some_and(|due| due <= now)
+        {
             process.membership.handle_timeout(now);
         }
         if process.check_at <= now {
@@ -270,7 +275,9 @@ impl World {
                 let to = to.filter(|to| self.is_connected(from, *to));
                 if let Some(receiver) = to.and_then(|to| self.hosts[to].process.as_mut()) {
                     let membership = &mut receiver.membership;
-                    membership.handle_packet(self.now, source, &packet.bytes).unwrap();
+                    membership
+                        .handle_packet(self.now, source, &packet.bytes)
+                        .unwrap();
                     has_delivered = true;
                 }
             }
@@ -295,7 +302,8 @@ impl World {
 
     fn holders(&self) -> impl Iterator<Item = usize> {
         let holds = |process: &Process| process.holds(self.now);
-        (0..self.hosts.len()).filter(move |machine| self.hosts[*machine].process.as_ref().is_some_and(holds))
+        (0..self.hosts.len())
+            .filter(move |machine| self.hosts[*machine].process.as_ref().is_some_and(holds))
     }
 
     /// Returns the running machines of the side that has a majority of the seeds, if there is one
@@ -326,7 +334,8 @@ impl World {
         let is_member = |machine: &usize| {
             let process = self.hosts[*machine].process.as_ref().unwrap();
             let membership = &process.membership;
-            let is_whole = membership.live_count() == side.len() && membership.unreachable_count() == 0;
+            let is_whole =
+                membership.live_count() == side.len() && membership.unreachable_count() == 0;
             process.has_joined && membership.state() == State::Alive && is_whole
         };
         side.iter().all(is_member) && self.holders().any(|holder| side.contains(&holder))

@@ -129,7 +129,8 @@ impl<T: DatagramTransport> Driver<T> {
                 let _ = answer.send(responses.flatten().collect());
             }
             Command::Vacant(addr, asked_at) => {
-                self.machine.handle_vacant(now, addr, now.saturating_sub(asked_at));
+                self.machine
+                    .handle_vacant(now, addr, now.saturating_sub(asked_at));
             }
             Command::Keyring(answer) => drop(answer.send(self.keyring())),
             Command::Seeds(found) => {

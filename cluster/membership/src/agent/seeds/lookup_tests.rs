@@ -141,7 +141,11 @@ async fn addresses_beyond_the_limit_are_counted() {
 async fn seed_file_is_resolved_and_invalid_entries_are_counted() {
     let file = Scratch::new("list");
     let (_, mut lookup) = file.lookup();
-    assert_eq!(look(&mut lookup).await, found([], 1), "it need not exist yet");
+    assert_eq!(
+        look(&mut lookup).await,
+        found([], 1),
+        "it need not exist yet"
+    );
     let text = "# the first rack\n10.0.0.9:7946, headless:7946\nnonsense file:other\n";
     std::fs::write(&file.0, text).unwrap();
     assert_eq!(look(&mut lookup).await, found([9, 1, 2, 3], 2));

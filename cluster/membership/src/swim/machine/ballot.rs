@@ -47,10 +47,14 @@ impl Machine {
     /// That needs no ballot if the verdict does not depend on any other member's vote.
     pub(super) fn is_carried(&self, verdict: Verdict, view: &View) -> bool {
         let votes = self.ballot.as_ref().map(|ballot| &ballot.votes);
-        let has_voted = |id: &NodeId| *id == self.id || votes.is_some_and(|votes| votes.contains(id));
+        let has_voted =
+            |id: &NodeId| *id == self.id || votes.is_some_and(|votes| votes.contains(id));
 
         let mut recount = view.clone();
-        let (voters, others): (Vec<_>, Vec<_>) = recount.reachable.drain(..).partition(|peer| has_voted(&peer.id));
+        let (voters, others): (Vec<_>, Vec<_>) = recount
+            .reachable
+            .drain(..)
+            .partition(|peer| has_voted(&peer.id));
         recount.reachable = voters;
         recount.silent.extend(others);
         self.correct_by_seeds(self.policy.decide(&recount), &has_voted) == verdict

@@ -118,7 +118,8 @@ impl Machine {
         // The absent seeds could found another cluster. They wait longer before they start any work
         // than this member waits between two attempts.
         self.review_seeds();
-        let lacks_seeds = matches!(self.life, Life::Up) && self.seeds.lacks_live_majority(&self.table);
+        let lacks_seeds =
+            matches!(self.life, Life::Up) && self.seeds.lacks_live_majority(&self.table);
         if lacks_seeds {
             self.look_for_seeds();
         }

@@ -160,7 +160,8 @@ impl Machine {
     /// Returns the latest time since which a quorum has responded, if that is within `within`.
     pub(super) fn contact_at(&self, within: Duration) -> Option<Duration> {
         let members = self.table.iter().map(|(_, member)| member);
-        let of_members = members.flat_map(|row| row.answered_at.into_iter().chain([row.known_since]));
+        let of_members =
+            members.flat_map(|row| row.answered_at.into_iter().chain([row.known_since]));
         let evidence = of_members.map(Duration::from).chain(self.seeds.evidence());
 
         let period_start = self.start_of(within, within);
@@ -190,7 +191,8 @@ impl Machine {
         let count = |group| {
             let slots = self.table.group(group).iter();
             let members = slots.filter_map(|slot| self.table.get(*slot));
-            let is_new = |member: &Member| group == Group::Live && Some(member.known_since) >= since;
+            let is_new =
+                |member: &Member| group == Group::Live && Some(member.known_since) >= since;
             let present = members.filter(|member| member.answered_at >= since || is_new(member));
             present.count()
         };

@@ -75,7 +75,10 @@ mod tests {
         type Change = fn(&mut Standing);
         let cases: [(Change, &[u8]); 6] = [
             (|standing| standing.is_provisional = true, &[0b1]),
-            (|standing| standing.roster = Some(0x0403_0201), &[0b10, 1, 2, 3, 4]),
+            (
+                |standing| standing.roster = Some(0x0403_0201),
+                &[0b10, 1, 2, 3, 4],
+            ),
             (|standing| standing.has_former_view = true, &[0b100]),
             (|standing| standing.is_ballot = true, &[0b1000]),
             (|standing| standing.is_established = true, &[0b1_0000]),
