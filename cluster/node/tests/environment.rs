@@ -209,6 +209,16 @@ async fn unused_variable_is_named_in_a_warning() {
 }
 
 #[tokio::test]
+async fn text_of_a_node_file_beside_a_secret_is_named_in_a_warning() {
+    let log = LogCapture::start(tracing::Level::WARN);
+    let text = ("NODE_CONFIG", "cluster = 'game'");
+    config(&[(SECRET, OLD), (SEEDS, "127.0.0.1:7000"), text])
+        .await
+        .unwrap();
+    assert!(log.take()[0].message.contains("ignores NODE_CONFIG"));
+}
+
+#[tokio::test]
 async fn secret_appears_in_no_log_or_error_even_in_the_wrong_variable() {
     let log = LogCapture::start(tracing::Level::TRACE);
     let mut shown = String::new();

@@ -78,7 +78,8 @@ impl SingletonConfig {
     ///
     /// Choose **at least four times the time that the work needs to stop**, because work that still
     /// runs when the lease expires is killed. The TTL is also the minimum failover time after the
-    /// holder dies. A provider outage of up to a quarter of the TTL has no effect.
+    /// holder dies. A provider outage of up to a quarter of the TTL has no effect. A provider with a
+    /// higher minimum, such as Consul with 10 seconds, raises it.
     #[must_use]
     pub fn ttl(mut self, ttl: Duration) -> Self {
         self.ttl = capped(ttl);

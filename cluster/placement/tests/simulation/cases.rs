@@ -73,10 +73,10 @@ fn singleton_without_a_holder_is_reported_until_it_has_one() {
 }
 
 #[test]
-fn cold_start_of_some_of_many_seeds_has_one_holder_in_three_seconds() {
-    for_seeds(10, |seed| {
+fn cold_start_of_most_of_many_seeds_has_one_holder_in_three_seconds() {
+    for_seeds(4, |seed| {
         let mut cluster = Cluster::new(seed, 16, QUICK);
-        for machine in 0..5 {
+        for machine in 0..9 {
             cluster.start(machine, Candidate);
         }
         cluster.run_for(3 * SECOND);

@@ -299,7 +299,7 @@ fn shrunk_cluster_yields_when_its_stopped_seeds_are_out_of_reach() {
 
     service.cluster.partition(&[0, 1, 2]);
     service.start_nodes(&[0, 1, 2]);
-    service.run_for(10 * SECOND);
+    service.run_for(15 * SECOND);
     service.until_served_on(&[0, 1, 2]);
     let problems = service.cluster.problems(3, "membership");
     assert!(

@@ -138,8 +138,9 @@ fn port_of(seed: &Seed) -> Option<u16> {
 /// Returns the address of the interface that leads to the seeds. Their name may not resolve before
 /// the first node runs, so the host's own name is the fallback.
 async fn own_ip(seeds: &[Seed]) -> Option<IpAddr> {
+    let host_name = addresses::host_name();
     let mut loopback = None;
-    let mut has_other_machines = false;
+    let mut is_on_one_machine = true;
     for seed in seeds {
         let targets = match seed {
             Seed::Addr(address) => vec![*address],
@@ -150,21 +151,31 @@ async fn own_ip(seeds: &[Seed]) -> Option<IpAddr> {
             Seed::File(_) => continue,
         };
 
-        // Debian resolves a host's own name to loopback, so the other seeds take precedence.
         for ip in targets.iter().copied().filter_map(route_to) {
             if !ip.is_loopback() {
                 return Some(ip);
             }
             loopback.get_or_insert(ip);
         }
-        has_other_machines |= !targets.iter().any(|target| target.ip().is_loopback());
+        is_on_one_machine &= means_loopback(seed, &targets, host_name.as_deref());
     }
 
-    // Before its network is up, a machine reaches only itself. It would stay on loopback.
-    match loopback.filter(|_| !has_other_machines) {
+    // A machine whose network is not up yet reaches only itself, and must not stay on loopback.
+    match loopback.filter(|_| is_on_one_machine) {
         Some(ip) => Some(ip),
-        None => addresses::host_ip(&addresses::host_name()?).await,
+        None => addresses::host_ip(&host_name?).await,
     }
+}
+
+/// Returns whether a seed with these addresses is meant for a cluster on loopback. The machine's own
+/// name is not, although Debian resolves it to loopback.
+fn means_loopback(seed: &Seed, targets: &[SocketAddr], host_name: Option<&str>) -> bool {
+    let first_label = |name: &str| name.split(['.', ':']).next().map(str::to_ascii_lowercase);
+    let own_label = host_name
+        .and_then(first_label)
+        .filter(|own| own != "localhost");
+    let is_own_name = matches!(seed, Seed::Host(host) if first_label(host) == own_label);
+    !is_own_name && targets.iter().any(|target| target.ip().is_loopback())
 }
 
 /// Returns the local address of the route to `target`. Connecting a UDP socket sends nothing.
@@ -180,12 +191,33 @@ fn route_to(target: SocketAddr) -> Option<IpAddr> {
 
 /// Names a node after its address.
 ///
-/// A process that restarts at the same address then replaces its earlier boot at once. With random
-/// names, a crash loop would add unreachable members until the others had lost their majority.
+/// A process that restarts at the same address then replaces its earlier boot at once.
 fn name_at(Addresses { listen, advertise }: Addresses) -> String {
     let ip = advertise.ip().to_string().replace(':', "-");
     match (advertise.port(), listen.port()) {
         (0, 0) => format!("{ip}-{:08x}", fresh_seed() as u32),
         (0, port) | (port, _) => format!("{ip}-{port}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn own_name_and_unreachable_seeds_do_not_mean_loopback() {
+        let cases = [
+            ("127.0.0.1:7946", Some("127.0.0.1:7946"), true),
+            ("localhost:7946", Some("[::1]:7946"), true),
+            ("node1:7946", Some("127.0.1.1:7946"), false),
+            ("Node1.example:7946", Some("127.0.1.1:7946"), false),
+            ("node2:7946", Some("10.0.0.2:7946"), false),
+            ("node2:7946", None, false),
+        ];
+        for (seed, target, expected) in cases {
+            let targets = Vec::from_iter(target.map(|target| target.parse().unwrap()));
+            let means = means_loopback(&seed.parse().unwrap(), &targets, Some("node1"));
+            assert_eq!(means, expected, "{seed}");
+        }
     }
 }

@@ -280,6 +280,10 @@ fn loss_of_one_member_costs_no_other_its_contact() {
         }));
     }
 
+    // The first checks precede all responses.
+    cluster.run_for(SECOND);
+    has_lost.store(false, Ordering::Relaxed);
+
     for round in 0..10 {
         cluster.run_for(2 * SECOND);
         match round % 2 {
