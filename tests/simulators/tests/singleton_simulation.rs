@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use treewarden_cluster::agent::Preset;
-use treewarden_cluster::membership::{Config, NodeName, Rng, State};
+use treewarden_cluster::membership::{Config, NodeName, Rng};
 use treewarden_cluster::singleton::{Machine, SingletonCommand, SingletonConfig, Voter};
 use treewarden_test_simulators::sim::truth::differences;
 use treewarden_test_simulators::sim::{Fault, Latency, Network, World, WorldConfig, keep_majority};
@@ -138,13 +138,13 @@ impl History {
         gone.into_iter().map(name).collect()
     }
 
-    /// Reports a refused connection for each such member that `node` suspects.
+    /// Reports a refused connection for each such member, as `node` does when its link breaks.
     fn tell_who_is_gone(&mut self, node: usize) {
         for name in self.seen_gone_by(node) {
             self.world.ask(node, |machine, now| {
-                let suspect = machine.member(&name);
-                if let Some(suspect) = suspect.filter(|member| member.state == State::Suspect) {
-                    machine.handle_refused(now, &suspect.id);
+                let member = machine.member(&name);
+                if let Some(member) = member.filter(|member| member.state.is_reachable()) {
+                    machine.handle_refused(now, &member.id);
                 }
             });
         }
