@@ -38,12 +38,14 @@ use crate::{
 /// answer, or until there can be none: because the actor ended, crashed in the handler, or dropped
 /// the reply.
 ///
-/// Actors that ask each other in their handlers wait forever. Such a cycle is logged as a warning
-/// within ten seconds, and snapshots show it below each of its actors. An asked actor may tell the
-/// asker before it replies: a full mailbox then accepts those messages beyond its capacity. This
-/// holds within one system, and after a longer delay between the nodes of a cluster. An actor in
-/// another system of the same process waits for capacity, and so does not reply. Ask it from a
-/// [task](crate::Context::pipe) instead, or set a timeout.
+/// Actors that ask each other in their handlers cannot continue. Such a cycle within one system is
+/// logged as a warning within ten seconds, and snapshots show it below each of its actors. If it
+/// still exists a minute later, one of its asks without a timeout fails with [`AskError::Timeout`].
+///
+/// An asked actor may tell the asker before it replies: a full mailbox then accepts those messages
+/// beyond its capacity. This holds within one system, and after a longer delay between the nodes of
+/// a cluster. An actor in another system of the same process waits for capacity, and so does not
+/// reply. Ask it from a [task](crate::Context::pipe) instead, or set a timeout.
 ///
 /// An ask waits through a restart of its target, unless the supervisor must stop the asker before
 /// that restart. It then fails with [`AskError::Dead`], or with [`AskError::Timeout`] if the request
@@ -429,16 +431,23 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
 
     #[cold]
     fn poll_deadline(&mut self, cx: &mut Context<'_>) -> Poll<AskError> {
-        let Some(More {
-            deadline: Some(deadline),
-            timer,
-            ..
-        }) = &mut *self.more
-        else {
-            return Poll::Pending;
+        let expired = match &mut *self.more {
+            Some(More {
+                deadline: Some(deadline),
+                timer,
+                ..
+            }) => {
+                let timer = timer.get_or_insert_with(|| Deadline::new(*deadline));
+                timer.poll(*deadline, cx)
+            }
+            Some(More {
+                registration: Some(registration),
+                wait_key: None,
+                ..
+            }) => registration.poll_cycle_timeout(cx),
+            _ => Poll::Pending,
         };
-        let timer = timer.get_or_insert_with(|| Deadline::new(*deadline));
-        timer.poll(*deadline, cx).map(|()| self.time_out())
+        expired.map(|()| self.time_out())
     }
 
     /// Returns whether the target has exited, and its restart waits for the asker.

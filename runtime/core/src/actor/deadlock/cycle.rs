@@ -24,6 +24,14 @@ impl Cycle {
         paths.join(" -> ")
     }
 
+    /// Adds this cycle to the failure of its first waiter, if that is a handler and then fails.
+    pub(super) fn explain_failure(&self) {
+        let first = &self.0[0];
+        if matches!(first.waiter, Waiter::Actor(_)) {
+            first.actor.core().note_deadlock(self.to_string());
+        }
+    }
+
     pub(super) fn warn_of_overdraft(&self) {
         tracing::warn!(
             circle = %self.paths(),
@@ -45,8 +53,9 @@ impl Cycle {
     pub(super) fn warn_of_endless_wait(&self) {
         tracing::warn!(
             circle = %self.paths(),
-            "deadlock: {self}. No mailbox can end this cycle, so its actors keep waiting. Let one of \
-             them use `tell` instead of an ask, or give its ask a timeout"
+            "deadlock: {self}. No mailbox can end this cycle, so its actors keep waiting until an \
+             ask times out, which takes a minute for one without a timeout. Let one of them use \
+             `tell` instead of an ask"
         );
     }
 }

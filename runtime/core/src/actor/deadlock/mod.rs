@@ -14,8 +14,8 @@
 //! 4. Such a cycle usually closes again with the next message. Its actors are therefore *traced* from
 //!    then on: each of their waits registers at once, so the cycle never holds them up again.
 //!
-//! A cycle without a wait for capacity is only reported. No ask is failed, because a timeout or
-//! another branch of a `select!` may still end it.
+//! A cycle without a wait for capacity is reported at once. Another branch of a `select!` or a deferred
+//! reply may still end it, so only after a further minute does one of its asks without a timeout fail.
 //!
 //! A cycle through a supervisor needs no search; see [`restart`]. Other crates search for the cycles
 //! that have an [external] wait.

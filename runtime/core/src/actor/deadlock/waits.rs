@@ -4,12 +4,13 @@ use std::{
     collections::BTreeMap,
     fmt,
     ops::RangeInclusive,
+    pin::Pin,
     sync::Arc,
-    task::{Poll, Waker},
+    task::{Context, Poll, Waker, ready},
     time::Duration,
 };
 
-use tokio::time::Instant;
+use tokio::time::{Instant, Sleep, sleep};
 use treewarden_base::sync::MutexExt;
 
 use super::{
@@ -32,6 +33,8 @@ use crate::{
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
 /// Known cycles are logged again at most once in this time, and so are refusals.
 const LOG_PAUSE: Duration = Duration::from_secs(60);
+/// How long an ask without a timeout stays in a reported cycle before it fails.
+const CYCLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What a handler or a task waits for.
 #[derive(Clone)]
@@ -125,12 +128,12 @@ impl Entry {
             Wait::Capacity { ticket } => {
                 self.breaks.is_none() && self.targets[0].is_sender_waiting(ticket)
             }
-            Wait::Workers => self.breaks.is_none(),
+            Wait::Workers | Wait::Reply(_) => self.breaks.is_none(),
             Wait::Indirect {
                 ref origin,
                 handled,
             } => origin.core().handled() == handled,
-            Wait::Reply(_) | Wait::Tasks { .. } => true,
+            Wait::Tasks { .. } => true,
         }
     }
 }
@@ -153,7 +156,7 @@ impl Pause {
 /// What a search has found. It is acted on after the lock is released.
 #[derive(Default)]
 struct Findings {
-    /// The senders that were chosen to break a cycle.
+    /// The senders that were chosen to break a cycle, and the waits of an endless one.
     chosen: Vec<Waker>,
     /// A broken cycle that is due to be logged.
     broken: Option<Arc<Cycle>>,
@@ -167,7 +170,7 @@ impl Waits {
         while let Some(mut waits) = self.graph.cycle_from(wait, &Entry::is_blocking) {
             let Some(position) = self.choose_sender(&waits) else {
                 // Without a probe the actors may be running, and an ask may already have its reply.
-                if probe == Probe::Chase && self.mark_reported(&waits) {
+                if probe == Probe::Chase && self.mark_reported(&waits, &mut findings.chosen) {
                     findings.endless = Some(self.describe(&waits));
                 }
                 break;
@@ -214,12 +217,28 @@ impl Waits {
 
     /// Marks the waits of an endless cycle, and returns whether the cycle is new. One reported wait
     /// makes it a known one, because each task of a blocked actor has a cycle of its own.
-    fn mark_reported(&mut self, cycle: &[WaitId]) -> bool {
+    ///
+    /// The newly marked waits are added to `to_wake`, so that the asks among them start their timers.
+    fn mark_reported(&mut self, cycle: &[WaitId], to_wake: &mut Vec<Waker>) -> bool {
         let is_new = cycle.iter().all(|wait| !self.graph.get(*wait).is_reported);
         for wait in cycle {
-            self.graph.get_mut(*wait).is_reported = true;
+            let entry = self.graph.get_mut(*wait);
+            if !std::mem::replace(&mut entry.is_reported, true) {
+                to_wake.push(entry.waker.clone());
+            }
         }
         is_new
+    }
+
+    /// Chooses an ask to break its cycle, and returns that cycle if it still exists. The choice opens
+    /// the cycle, so that its other asks keep waiting.
+    fn break_at(&mut self, ask: WaitId) -> Option<Arc<Cycle>> {
+        let waits = self.graph.cycle_from(ask, &Entry::is_blocking);
+        let cycle = waits.map(|waits| Arc::new(self.describe(&waits)));
+        let entry = self.graph.get_mut(ask);
+        entry.is_reported = false;
+        entry.breaks.clone_from(&cycle);
+        cycle
     }
 
     fn describe(&self, cycle: &[WaitId]) -> Cycle {
@@ -304,6 +323,8 @@ pub(crate) struct Registration {
     detector: Arc<DeadlockDetector>,
     id: WaitId,
     probes: Pause,
+    /// Runs while an ask without a timeout is in a reported cycle.
+    cycle_timer: Option<Pin<Box<Sleep>>>,
 }
 
 impl Registration {
@@ -382,6 +403,7 @@ impl Registration {
             detector,
             id,
             probes: Pause::default(),
+            cycle_timer: None,
         }
     }
 
@@ -418,6 +440,28 @@ impl Registration {
         Poll::Ready(is_accepted)
     }
 
+    /// Resolves when this wait, which is that of an ask without a timeout, must fail to end a cycle.
+    #[cold]
+    pub(crate) fn poll_cycle_timeout(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        // This only updates the waker, because no search chooses an ask.
+        self.cycle_to_break(cx.waker());
+        if !self.detector.waits.locked().graph.get(self.id).is_reported {
+            return Poll::Pending;
+        }
+
+        let timer = self
+            .cycle_timer
+            .get_or_insert_with(|| Box::pin(sleep(CYCLE_TIMEOUT)));
+        ready!(timer.as_mut().poll(cx));
+        self.cycle_timer = None;
+
+        let Some(cycle) = self.detector.waits.locked().break_at(self.id) else {
+            return Poll::Pending;
+        };
+        cycle.explain_failure();
+        Poll::Ready(())
+    }
+
     /// Returns the cycle that this wait must break. Otherwise `waker` is woken once there is one.
     fn cycle_to_break(&self, waker: &Waker) -> Option<Arc<Cycle>> {
         // The previous waker is dropped after the lock.
@@ -446,10 +490,7 @@ impl Registration {
     /// Makes a refusal known. Its error has no room for the cycle, so the log and the failure of the
     /// refused handler name it.
     fn note_refusal(&self, cycle: &Cycle) {
-        let sender = &cycle.0[0];
-        if matches!(sender.waiter, Waiter::Actor(_)) {
-            sender.actor.core().note_deadlock(cycle.to_string());
-        }
+        cycle.explain_failure();
         let is_due = self.detector.waits.locked().refusal_log.admits(LOG_PAUSE);
         if is_due {
             cycle.warn_of_refusal();
