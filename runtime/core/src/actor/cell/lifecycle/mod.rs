@@ -87,8 +87,8 @@ const WANTS: [Want; 7] = [
 const PHASES: [Phase; 4] = [Phase::Live, Phase::Replacing, Phase::Failed, Phase::Exited];
 
 impl Lifecycle {
-    /// Returns the state after `input`.
-    #[inline]
+    /// Returns the state after `input`. Most callers pass a constant, so inlining leaves one arm.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn step(mut self, input: Input) -> Self {
         let has_exited = self.phase == Phase::Exited;
         match input {
@@ -126,36 +126,44 @@ impl Lifecycle {
                 self.want = self.want.min(Want::Drain);
             }
 
-            // The mailbox stays closed after any drain, so the address counts as draining until
-            // its host reopens it.
-            Input::Exit if !has_exited => {
-                self.want = match self.want {
-                    Want::LastingDrain if !self.is_shutdown => Want::LastingDrain,
-                    Want::LastingDrain | Want::Drain => Want::Drain,
-                    _ => Want::Run,
-                };
-                self.phase = Phase::Exited;
-                self.is_shutdown = false;
-                self.is_held &= self.drains();
-            }
-            Input::Reopen if has_exited && self.want < Want::LastingDrain => {
-                self.want = Want::Run;
-                self.is_held = false;
-            }
+            Input::Exit => self.exit(),
+            Input::Reopen => self.reopen(),
             Input::Start => {
-                self = self.step(Input::Exit).step(Input::Reopen);
+                self.exit();
+                self.reopen();
                 self.phase = Phase::Live;
                 self.is_held &= self.drains();
             }
 
-            Input::Replace
-            | Input::Replaced
-            | Input::Fail
-            | Input::Fulfill
-            | Input::Exit
-            | Input::Reopen => {}
+            Input::Replace | Input::Replaced | Input::Fail | Input::Fulfill => {}
         }
         self
+    }
+
+    #[inline]
+    fn exit(&mut self) {
+        if self.phase == Phase::Exited {
+            return;
+        }
+
+        // The mailbox stays closed after any drain, so the address counts as draining until its host
+        // reopens it.
+        self.want = match self.want {
+            Want::LastingDrain if !self.is_shutdown => Want::LastingDrain,
+            Want::LastingDrain | Want::Drain => Want::Drain,
+            _ => Want::Run,
+        };
+        self.phase = Phase::Exited;
+        self.is_shutdown = false;
+        self.is_held &= self.drains();
+    }
+
+    #[inline]
+    fn reopen(&mut self) {
+        if self.phase == Phase::Exited && self.want < Want::LastingDrain {
+            self.want = Want::Run;
+            self.is_held = false;
+        }
     }
 
     pub(crate) fn recycles(self) -> bool {
