@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
+use treewarden_base::log_limit::LogLimit;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::internal::{Server, Serving};
 use treewarden_cluster::membership::NodeName;
@@ -95,31 +96,41 @@ impl Relation {
 type Wrapped<K, M> = (IngressMsg<K, M>, Option<MessageContext>);
 
 /// What one entity type knows about the other nodes.
-#[derive(Default)]
 pub(super) struct Relations {
     known: Mutex<HashMap<NodeName, Known>>,
-    /// When a message that this node could not decode was last logged.
-    warned_at: Mutex<Option<Instant>>,
-    /// When a message that was returned to its sender as unencodable was last logged.
-    return_warned_at: Mutex<Option<Instant>>,
-    /// When a message that a handoff has lost was last logged.
-    loss_warned_at: Mutex<Option<Instant>>,
+    warnings: Mutex<LogLimit<Warning>>,
 }
 
 struct Known {
     owner: Owner,
     relation: Relation,
-    /// When a message that it could not take was last logged.
-    warned_at: Option<Instant>,
+    /// When it last could not take a message.
+    rejected_at: Option<Instant>,
 }
 
-/// Sets `last` and returns `true`, unless a warning was logged recently.
-fn claim_warning(last: &mut Option<Instant>) -> bool {
-    let is_due = last.is_none_or(|at| at.elapsed() >= WARNING_INTERVAL);
-    if is_due {
-        *last = Some(Instant::now());
+/// The kinds of warnings, each of which is logged once in a period.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Warning {
+    Incompatible(NodeName),
+    Undecodable,
+    Unencodable,
+    LostInHandoff,
+}
+
+impl Default for Relations {
+    fn default() -> Self {
+        Self {
+            known: Mutex::default(),
+            warnings: Mutex::new(LogLimit::new(1, WARNING_INTERVAL)),
+        }
     }
-    is_due
+}
+
+impl Relations {
+    fn admits(&self, warning: Warning) -> bool {
+        let now = Instant::now().into_std();
+        self.warnings.locked().admits(warning, now)
+    }
 }
 
 impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
@@ -148,7 +159,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
             let entry = Known {
                 owner: owner.clone(),
                 relation,
-                warned_at: None,
+                rejected_at: None,
             };
             known.insert(owner.node.name.clone(), entry);
         }
@@ -203,9 +214,11 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         envelope: Envelope<K, M>,
     ) -> Result<(), TellError<M>> {
         self.counts.incompatible.fetch_add(1, Ordering::Relaxed);
-        let is_due = (self.relations.known.locked().get_mut(&owner.node.name))
-            .is_some_and(|known| claim_warning(&mut known.warned_at));
-        if is_due {
+        let node = &owner.node.name;
+        if let Some(known) = self.relations.known.locked().get_mut(node) {
+            known.rejected_at = Some(Instant::now());
+        }
+        if self.relations.admits(Warning::Incompatible(node.clone())) {
             let why = relation.describe::<M>();
             tracing::warn!(
                 kind = self.name(),
@@ -223,7 +236,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     /// Counts and logs a message of another node that this node could not decode.
     pub(super) fn note_undecodable(&self, sender: &NodeName, error: &CodecError) {
         self.counts.incompatible.fetch_add(1, Ordering::Relaxed);
-        if claim_warning(&mut self.relations.warned_at.locked()) {
+        if self.relations.admits(Warning::Undecodable) {
             // The cause can quote a value of any length from the message.
             let error: String = error.to_string().chars().take(500).collect();
             tracing::warn!(
@@ -236,7 +249,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
 
     /// Logs why a message is returned to its sender, whose error cannot name the cause.
     pub(super) fn note_unencodable(&self, range: Range, error: &dyn std::fmt::Display) {
-        if claim_warning(&mut self.relations.return_warned_at.locked()) {
+        if self.relations.admits(Warning::Unencodable) {
             tracing::warn!(
                 kind = self.name(), %range, %error,
                 "failed to send a message to the owner of its entity"
@@ -247,7 +260,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
     /// Counts and logs an accepted message that did not reach the next owner of its range.
     pub(super) fn note_lost_in_handoff(&self, range: Range, error: &str) {
         self.counts.lost.fetch_add(1, Ordering::Relaxed);
-        if claim_warning(&mut self.relations.loss_warned_at.locked()) {
+        if self.relations.admits(Warning::LostInHandoff) {
             tracing::warn!(
                 kind = self.name(), %range, error,
                 "failed to hand an accepted message to the next owner; it and any further ones are \
@@ -261,7 +274,7 @@ impl<K: RemoteKey, M: RemoteMessage> ShardedKind<K, M> {
         let mut recent: Vec<_> = (self.relations.known.locked().values())
             .filter(|known| {
                 known
-                    .warned_at
+                    .rejected_at
                     .is_some_and(|at| at.elapsed() < REPORTED_FOR)
             })
             .map(|known| (known.owner.clone(), known.relation))
