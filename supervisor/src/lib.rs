@@ -85,8 +85,8 @@
 //!   failed `one_for_one` child that the starting or stopping sibling [uses](Child::using).
 //! - **Restarts.** The old incarnation is cleaned up and dropped before the next one starts.
 //! - **References** stay valid when the actor or the supervisors above it restart.
-//! - **Messages.** A child that failed keeps its queued messages. The queued messages of siblings
-//!   that restart with it become dead letters. You can change both.
+//! - **Messages.** A restart keeps the queued and stashed messages, and a final stop handles the
+//!   queued ones. A report or a warning names a child whose stop has lost accepted work.
 //! - **Limits.** There are never more restarts than the [intensity](Supervisor::intensity) allows.
 //! - **Shutdown** takes priority over everything, even a start that hangs. It
 //!   [reports](ShutdownReport) the children that did not stop in time.

@@ -82,6 +82,17 @@ async fn change_that_cannot_be_applied_is_refused_and_has_no_effect() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn refused_change_names_the_setting_that_is_fixed() {
+    let a = puppet("a", &Log::default());
+    let app = Supervisor::one_for_one("app");
+    let tree = app.clone().child(a.clone()).start(&system()).await.unwrap();
+
+    let refused = tree.change(app.child(a.drain(false))).await.unwrap_err();
+    let expected = "the setting `drain` of child \"a\" cannot be changed";
+    assert!(refused.to_string().contains(expected), "{refused}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn change_keeps_an_unlisted_child_whose_dependency_was_deleted() {
     let log = Log::default();
     let children = [puppet("a", &log), puppet("b", &log).waits_for("a")];

@@ -4,10 +4,14 @@ use std::future::{pending, ready};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, TaskHandle, Work, WorkQueue};
+use tracing::Level;
+use treewarden_runtime::{
+    Actor, ActorRef, AskError, Context, ExitReason, Failure, Reply, TaskHandle, Work, WorkQueue,
+};
 use treewarden_supervisor::{
     Backoff, Child, Need, Pool, Recycle, Restart, Shutdown, Supervisor, Tree,
 };
+use treewarden_testkit::LogCapture;
 
 use crate::common::{Log, Order, actor, puppet, settle, system};
 
@@ -87,6 +91,8 @@ enum Defer {
     Stash,
     Pipe(Duration),
     Result,
+    /// Starts a task whose result is this message again.
+    Poll,
     /// Cancels the task after this time.
     Cancel(Duration),
     Results(Reply<u32>),
@@ -103,6 +109,7 @@ impl Actor for Deferring {
             Defer::Stash => assert!(cx.stash(message).is_ok()),
             Defer::Pipe(time) => self.task = Some(cx.pipe(sleep(time), |()| Defer::Result).await),
             Defer::Result => self.results += 1,
+            Defer::Poll => drop(cx.pipe(sleep(MILLISECOND), |()| Defer::Poll).await),
             Defer::Cancel(after) => {
                 sleep(after).await;
                 self.task.take().expect("a task was started").cancel();
@@ -129,6 +136,48 @@ async fn shutdown_that_leaves_a_stash_is_not_clean() {
     actor.tell(Defer::Stash).await.unwrap();
 
     assert_eq!(tree.shutdown().await.unfinished, ["/app/a".into()]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn stop_of_one_child_that_leaves_a_stash_is_logged() {
+    let tree = start_with(deferring()).await;
+    tree.actor("a").unwrap().tell(Defer::Stash).await.unwrap();
+
+    let log = LogCapture::start(Level::WARN);
+    tree.terminate_child("a").await.unwrap();
+    let lines = log.take();
+    assert_eq!(lines.len(), 1, "{lines:?}");
+    assert!(
+        lines[0]
+            .message
+            .starts_with("/app/a did not finish its work")
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn shutdown_that_discards_a_task_result_is_not_clean() {
+    let tree = start_with(deferring().drain(false)).await;
+    let actor = tree.actor::<Defer>("a").unwrap();
+    actor.tell(Defer::Pipe(SECOND)).await.unwrap();
+    settle().await;
+
+    assert_eq!(tree.shutdown().await.unfinished, ["/app/a".into()]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn endless_chain_of_tasks_does_not_hold_up_a_group_restart() {
+    let children = [deferring(), puppet("b", &Log::default())];
+    let tree = start(Supervisor::one_for_all("app").children(children)).await;
+    let polling = tree.actor::<Defer>("a").unwrap();
+    polling.tell(Defer::Poll).await.unwrap();
+    settle().await;
+
+    let log = LogCapture::start(Level::WARN);
+    actor(&tree, "b").tell(Order::Fail).await.unwrap();
+    sleep(SECOND).await;
+    assert_eq!(polling.incarnation(), 2);
+    let last = log.take().pop().unwrap().message;
+    assert!(last.starts_with("/app/a did not finish its work"), "{last}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -267,6 +316,71 @@ async fn shutdown_that_leaves_jobs_in_a_queue_is_not_clean() {
         let report = tree.shutdown().await;
         assert_eq!(report.unfinished, ["/app/worker".into()], "{report}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn shutdown_reports_jobs_that_arrive_after_the_last_worker() {
+    let queue = WorkQueue::new(10);
+    let for_producer = queue.clone();
+    let producer = Child::spawned_with_token("producer", move |token| {
+        let queue = for_producer.clone();
+        async move {
+            token.cancelled().await;
+            queue.push(0).await
+        }
+    });
+    let worker = Child::actor("worker", move |_| ready(Ok(Puller(queue.clone()))));
+    let tree = start(Supervisor::one_for_one("app").children([producer, worker])).await;
+
+    assert_eq!(tree.shutdown().await.unfinished, ["/app/worker".into()]);
+}
+
+/// Does at most `count` jobs, each of which takes two seconds.
+async fn work_on(queue: WorkQueue<u32>, count: usize) {
+    for _ in 0..count {
+        let work = queue.next().await.unwrap();
+        let _job = *work;
+        sleep(2 * SECOND).await;
+        work.done();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn shutdown_reports_the_jobs_that_a_task_leaves() {
+    type Spawn = fn(&Tree, WorkQueue<u32>);
+    let endless: Spawn = |tree, queue| drop(tree.spawn("w", move || work_on(queue.clone(), 99)));
+    let returning: Spawn = |tree, queue| drop(tree.spawn("w", move || work_on(queue.clone(), 2)));
+    let one_shot: Spawn = |tree, queue| drop(tree.spawn_once("w", work_on(queue, 2)));
+
+    // The endless loop is dropped in its third job.
+    for spawn in [endless, returning, one_shot] {
+        for jobs in [2, 3, 9] {
+            let tree = start(Supervisor::one_for_one("app")).await;
+            let queue = WorkQueue::new(10);
+            (0..jobs).for_each(|job| queue.try_push(job).unwrap());
+            spawn(&tree, queue);
+            settle().await;
+
+            let report = tree.shutdown().await;
+            assert_eq!(report.unfinished.len(), usize::from(jobs > 2), "{report}");
+            assert_eq!(report.is_clean(), jobs == 2, "{report}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn actor_finishes_a_queue_whose_task_has_returned() {
+    let (tree, queue) = pullers(1).await;
+    let shared = queue.clone();
+    let task = tree.spawn("task", move || {
+        let queue = shared.clone();
+        async move { queue.next().await.unwrap().done() }
+    });
+    task.await;
+
+    let report = tree.shutdown().await;
+    assert!(report.is_clean(), "{report}");
+    assert_eq!(queue.counts().done, 100);
 }
 
 #[tokio::test(start_paused = true)]
@@ -438,9 +552,8 @@ async fn actor_that_always_drains_does_so_before_a_restart() {
     assert_eq!(log.take(), "+a +b -b x y -a +a +b");
 }
 
-/// An error that keeps the reply of the ask that has caused it.
-#[derive(Debug)]
-struct Refused(#[expect(dead_code, reason = "the error only owns it")] Reply<()>);
+/// An error that owns a reply, and shows that neither in its name nor in its text.
+struct Refused(#[expect(dead_code, reason = "the error only owns it")] Option<Reply<()>>);
 
 impl std::fmt::Display for Refused {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -448,23 +561,157 @@ impl std::fmt::Display for Refused {
     }
 }
 
+impl std::fmt::Debug for Refused {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Refused")
+    }
+}
+
 impl std::error::Error for Refused {}
 
-struct Refusing;
+type Wrap = fn(Refused) -> Failure;
+
+enum Refuse {
+    Now(Reply<()>, Wrap),
+    /// Forwards the reply in a tell.
+    Forward(Reply<()>, Wrap),
+    /// Keeps the reply until a later message fails.
+    Keep(Reply<()>, Wrap),
+    Later(Wrap),
+}
+
+struct Refusing {
+    kept: Option<Reply<()>>,
+    log: Log,
+}
 
 impl Actor for Refusing {
-    type Msg = Reply<()>;
-    type Error = Refused;
+    type Msg = Refuse;
+    type Error = Failure;
 
-    async fn handle(&mut self, reply: Reply<()>, _: &mut Context<Self>) -> Result<(), Refused> {
-        Err(Refused(reply))
+    async fn handle(&mut self, message: Refuse, cx: &mut Context<Self>) -> Result<(), Failure> {
+        let next = match message {
+            Refuse::Now(reply, wrap) => return Err(wrap(Refused(Some(reply)))),
+            Refuse::Later(wrap) => return Err(wrap(Refused(self.kept.take()))),
+            Refuse::Forward(reply, wrap) => Refuse::Now(reply, wrap),
+            Refuse::Keep(reply, wrap) => {
+                self.kept = Some(reply);
+                Refuse::Later(wrap)
+            }
+        };
+        Ok(cx.myself().try_tell(next)?)
     }
+
+    async fn stopped(&mut self, reason: &ExitReason, _: &mut Context<Self>) {
+        if let ExitReason::Failed(failure) = reason
+            && failure.downcast_ref::<Refused>().is_some()
+        {
+            self.log.note("typed");
+        }
+    }
+}
+
+fn refusing(log: &Log) -> Child {
+    let log = log.clone();
+    Child::actor("a", move |_| {
+        let log = log.clone();
+        ready(Ok(Refusing { kept: None, log }))
+    })
 }
 
 #[tokio::test(start_paused = true)]
 async fn ask_ends_although_the_handlers_error_owns_its_reply() {
-    let tree = start_with(Child::actor("a", |_| ready(Ok(Refusing)))).await;
-    let refusing: ActorRef<Reply<()>> = tree.actor("a").unwrap();
-    let asked = timeout(SECOND, refusing.ask(|reply| reply)).await;
-    assert!(asked.expect("the ask ends").is_err());
+    let wraps: [Wrap; 7] = [
+        Failure::from,
+        Failure::permanent,
+        |error| Failure::from(Box::new(error)),
+        |error| Failure::from(std::io::Error::other(error)),
+        |error| Failure::boxed(Box::new(error)),
+        |error| Failure::with_text(error, "refused"),
+        |error| Failure::permanent(Failure::from(error)),
+    ];
+    for request in [Refuse::Now, Refuse::Forward, Refuse::Keep] {
+        for wrap in wraps {
+            let tree = start_with(refusing(&Log::default())).await;
+            let actor = tree.actor::<Refuse>("a").unwrap();
+            let mut exits = actor.monitor();
+
+            let asked = timeout(SECOND, actor.ask(|reply| request(reply, wrap))).await;
+            assert_eq!(asked, Ok(Err(AskError::CrashedWhileHandling)));
+            assert!(format!("{:?}", exits.next().await).contains("refused"));
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn cleanup_can_downcast_the_error_of_its_handler() {
+    let log = Log::default();
+    let tree = start_with(refusing(&log)).await;
+    let actor = tree.actor::<Refuse>("a").unwrap();
+    actor.tell(Refuse::Later(Failure::from)).await.unwrap();
+    settle().await;
+    assert_eq!(log.take(), "typed");
+}
+
+/// Asks the next actor of a ring, without a timeout.
+struct Neighbor;
+
+enum Call {
+    Ping(Reply<()>),
+    Next(ActorRef<Call>, Reply<Result<(), AskError>>),
+    /// Gives its ask up after half a minute, and then stays busy for an hour.
+    GiveUp(ActorRef<Call>),
+}
+
+impl Actor for Neighbor {
+    type Msg = Call;
+    type Error = Failure;
+
+    async fn handle(&mut self, call: Call, _: &mut Context<Self>) -> Result<(), Failure> {
+        match call {
+            Call::Ping(reply) => reply.send(()),
+            Call::Next(next, reply) => {
+                sleep(SECOND).await;
+                reply.send(next.ask(Call::Ping).await);
+            }
+            Call::GiveUp(next) => {
+                sleep(SECOND).await;
+                let _ = timeout(30 * SECOND, next.ask(Call::Ping)).await;
+                sleep(HOUR).await;
+            }
+        }
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn one_ask_of_a_cycle_without_timeouts_fails() {
+    for size in [2, 3, 20] {
+        let system = system();
+        let ring: Vec<_> = (0..size).map(|_| system.spawn(Neighbor)).collect();
+
+        // The same actors form the cycle a second time.
+        for _ in 0..2 {
+            let nexts = ring.iter().cycle().skip(1).cloned();
+            let calls = ring.iter().zip(nexts);
+            let calls = calls.map(|(actor, next)| actor.ask(|reply| Call::Next(next, reply)));
+            let results = timeout(80 * SECOND, futures_util::future::join_all(calls)).await;
+
+            let results = results.expect("the cycle ends").into_iter();
+            let errors: Vec<_> = results.filter_map(|result| result.unwrap().err()).collect();
+            assert_eq!(errors, [AskError::Timeout], "{size} actors");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_ask_does_not_fail_if_its_cycle_has_ended() {
+    let system = system();
+    let [patient, impatient] = [(); 2].map(|()| system.spawn(Neighbor));
+    impatient.tell(Call::GiveUp(patient.clone())).await.unwrap();
+
+    let log = LogCapture::start(Level::WARN);
+    let asked = patient.ask(|reply| Call::Next(impatient, reply)).await;
+    assert_eq!(asked, Ok(Ok(())));
+    assert!(log.take()[0].message.starts_with("deadlock"));
 }

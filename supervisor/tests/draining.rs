@@ -46,6 +46,18 @@ async fn last_loop_that_spawns_work_stops_first() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn last_loop_stops_first_also_if_its_first_work_is_late() {
+    let tree = with_store(Supervisor::one_for_one("app")).await;
+    let parent = tree.clone();
+    tree.spawn_with_token("listener", move |stop| listen(parent.clone(), stop));
+    tree.spawn_once("job", sleep(SECOND));
+    settle().await;
+
+    let report = tree.shutdown().await;
+    assert!(report.is_clean() && report.took < 2 * SECOND, "{report}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn undeclared_source_keeps_its_turn_and_its_work_still_drains() {
     let tree = with_store(Supervisor::one_for_one("app")).await;
     let parent = tree.clone();

@@ -10,6 +10,7 @@
 //! | [`injection`] | fault injection for messages |
 //! | [`Root`], [`RootAttachment`] | trees in the snapshots and the shutdown of a system |
 //! | [`HeldRoots`] | cluster nodes that outlive the trees of a program |
+//! | [`Attendance`], [`QueueStatus`] | jobs that a stop leaves in a work queue |
 //! | [`Intake`] | remote senders that a drain waits for |
 //! | [`noting_drains`] | retries that outlast the drain of an actor |
 //! | [`waits`] | deadlocks across nodes |
@@ -32,12 +33,14 @@ pub use crate::{
     },
     base::{
         erased,
+        queue_status::QueueStatus,
         task_scheduler::{Task, TaskScheduler},
     },
     failure::panics::contain::{
         Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked,
     },
     mailbox::Standing,
+    patterns::work::Attendance,
     system::{HeldRoots, Root, RootAttachment, heap::merge_freed_blocks},
 };
 

@@ -5,8 +5,10 @@ use std::any::type_name;
 use std::borrow::Cow;
 use std::future::Future;
 use std::marker::PhantomData;
+use std::sync::Arc;
 
 use treewarden_runtime::host::{HostHandle, HostSpec};
+use treewarden_runtime::plumbing::QueueStatus;
 use treewarden_runtime::{
     Actor, AddressState, DeadLetterReason, Failure, Init, NodeReading, TreeSnapshot,
 };
@@ -74,8 +76,11 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
 
     fn stop_before_restart(&mut self) {
         // A drain would close the mailbox, which the next incarnation takes over.
-        let drain = false;
-        self.host.stop(drain);
+        if self.drain {
+            self.host.stop_after_tasks();
+        } else {
+            self.host.stop(false);
+        }
     }
 
     fn renew(&mut self) {
@@ -97,6 +102,10 @@ impl<M: Send + 'static> ChildKind for ActorKind<M> {
         }
         self.host.close();
         self.host.has_messages()
+    }
+
+    fn work_queues(&self) -> Vec<Arc<QueueStatus>> {
+        self.host.work_queues()
     }
 
     fn discard_queue(&mut self) {

@@ -18,7 +18,7 @@ use tokio::sync::{Notify, watch};
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::{Life, Observer, RestartGroup, thread_of};
-use treewarden_runtime::plumbing::log_drop_panic;
+use treewarden_runtime::plumbing::{Attendance, QueueStatus, log_drop_panic};
 use treewarden_runtime::{AddressState, Dispatcher, ExitReason, Failure, Panic, System};
 
 use super::command::{ChildCommand, CommandSender};
@@ -210,6 +210,13 @@ impl Readiness {
     }
 }
 
+/// What the incarnations of a task leave behind.
+#[derive(Default)]
+struct Past {
+    last_exit: Option<ExitReason>,
+    work_queues: Vec<Arc<QueueStatus>>,
+}
+
 pub(crate) struct TaskKind {
     child: ChildContext,
     factory: Arc<Mutex<TaskFactory>>,
@@ -219,7 +226,7 @@ pub(crate) struct TaskKind {
     /// The state of the latest incarnation.
     latest: Weak<Readiness>,
     turns: Turns,
-    last_exit: Arc<Mutex<Option<ExitReason>>>,
+    past: Arc<Mutex<Past>>,
     /// See [`TaskContext::stopped_flag`].
     is_stopped: Arc<AtomicBool>,
 }
@@ -234,7 +241,7 @@ impl TaskKind {
             commands: CommandSender::default(),
             latest: Weak::new(),
             turns: Turns::default(),
-            last_exit: Arc::default(),
+            past: Arc::default(),
             is_stopped: Arc::default(),
         }
     }
@@ -246,7 +253,7 @@ impl TaskKind {
 
     /// How the latest incarnation ended.
     pub(crate) fn last_exit(&self) -> Option<ExitReason> {
-        self.last_exit.locked().clone()
+        self.past.locked().last_exit.clone()
     }
 }
 
@@ -302,7 +309,7 @@ impl ChildKind for TaskKind {
         // The reporter is created outside the task, so that a task that never runs is reported too.
         let mut reporter = ExitReporter {
             readiness: Some(readiness.clone()),
-            last_exit: self.last_exit.clone(),
+            past: self.past.clone(),
             style: self.style,
         };
         let factory = self.factory.clone();
@@ -314,16 +321,28 @@ impl ChildKind for TaskKind {
 
         let task = async move {
             turn.begin().await;
-            context.last_exit = reporter.last_exit.locked().clone();
-            let path = context.path().clone();
+            context.last_exit = reporter.past.locked().last_exit.clone();
+            let (path, log) = (context.path().clone(), context.child.log.clone());
+            let mut attendance = Attendance::default();
             let reason = {
                 // Pinned in place, because moving this large future into the scope would copy it.
-                let running = std::pin::pin!(run(&factory, context, commands, style, &readiness));
+                let mut running =
+                    std::pin::pin!(run(&factory, context, commands, style, &readiness));
+                let running = poll_fn(|cx| {
+                    let (polled, has_lost_job) = attendance.during(|| running.as_mut().poll(cx));
+                    if has_lost_job {
+                        log.note_loss(&path);
+                    }
+                    polled
+                });
 
                 // The scope tells the supervisor if this child spawns one-shot futures, which can
                 // make it stop earlier in a shutdown.
-                crate::spawn::as_source(path, running).await
+                crate::spawn::as_source(path.clone(), running).await
             };
+            for queue in attendance.end() {
+                queue.add_to(&mut reporter.past.locked().work_queues);
+            }
 
             // The tasks that a failed incarnation has left behind must not run during its backoff.
             if !reason.is_orderly() {
@@ -370,6 +389,10 @@ impl ChildKind for TaskKind {
         self.commands.wake();
     }
 
+    fn work_queues(&self) -> Vec<Arc<QueueStatus>> {
+        self.past.locked().work_queues.clone()
+    }
+
     fn may_have_work(&self) -> bool {
         self.style == Style::Task
     }
@@ -390,7 +413,7 @@ fn run_on_thread(runtime: Handle, path: &str, task: Pin<Box<dyn Future<Output = 
 /// Reports the exit of an incarnation, even if the runtime is dropped while it runs.
 struct ExitReporter {
     readiness: Option<Arc<Readiness>>,
-    last_exit: Arc<Mutex<Option<ExitReason>>>,
+    past: Arc<Mutex<Past>>,
     style: Style,
 }
 
@@ -399,7 +422,7 @@ impl ExitReporter {
         let Some(readiness) = self.readiness.take() else {
             return;
         };
-        *self.last_exit.locked() = Some(reason.clone());
+        self.past.locked().last_exit = Some(reason.clone());
         let incarnation = readiness.incarnation;
         // An orderly exit implies a successful start, even without a call to `ready`.
         if self.style == Style::Future || reason.is_orderly() {

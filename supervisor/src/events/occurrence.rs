@@ -71,6 +71,7 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
             Some(reason),
             *generation,
         ),
+        Report::Unfinished { .. } => ("child.unfinished", Severity::Warn, None, 0),
         Report::Stalled { generation, .. } => (
             keys::event::CHILD_STALLED,
             Severity::Warn,

@@ -63,6 +63,9 @@ impl fmt::Display for TreeEvent {
                 f.write_str("was stopped, but exited abnormally: ")?;
                 write_reason(f, reason, label)
             }
+            Report::Unfinished { .. } => f.write_str(
+                "did not finish its work: its stop has left messages, results of tasks or queued jobs",
+            ),
 
             Report::Stalled {
                 waited,
@@ -166,8 +169,8 @@ pub struct ShutdownReport {
     /// [`unfinished`](Self::unfinished). The others do not make the report unclean.
     pub dropped: Vec<Arc<str>>,
     /// The children whose accepted work may be lost, apart from the stalled ones. Each left messages
-    /// in its mailbox, its stash or its work queue, was waiting for its restart, was not started, or
-    /// was dropped because of a failure or a kill.
+    /// in its mailbox or its stash, results of its tasks or jobs of a work queue, was waiting for its
+    /// restart, was not started, or was dropped because of a failure or a kill.
     pub unfinished: Vec<Arc<str>>,
     /// Whether the supervisor itself gave up. With `Escalation::Shutdown`, `reason` is orderly.
     pub(crate) has_given_up: bool,

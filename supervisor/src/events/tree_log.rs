@@ -2,14 +2,14 @@
 //! reports. All supervisors of a tree share this state, so it also holds their configuration
 //! overrides.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use tokio::sync::broadcast;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::plumbing::{Owner, contain, log_drop_panic};
+use treewarden_runtime::plumbing::{Owner, QueueStatus, contain, log_drop_panic};
 use treewarden_runtime::{ExitReason, Panic, Suspect, System};
 
 use super::occurrence;
@@ -53,10 +53,32 @@ struct ShutdownRecord {
     gave_up: Vec<(Arc<str>, Exceeded)>,
     dropped: Vec<Arc<str>>,
     unfinished: Vec<Arc<str>>,
+    /// The children that have dropped a job or the result of a task. They may be listed above too.
+    lossy: BTreeSet<Arc<str>>,
+    /// The work queues of the stopped children by their address, each with one of its workers.
+    work_queues: HashMap<usize, (Arc<QueueStatus>, Arc<str>)>,
     has_given_up: bool,
 }
 
 impl ShutdownRecord {
+    /// Completes `unfinished`. The work queues are read only now, because a child that stops later may
+    /// take their jobs, or add some.
+    fn add_losses(&mut self) {
+        let mut lossy = std::mem::take(&mut self.lossy);
+        let queues = self.work_queues.values();
+        let unattended = queues.filter(|(queue, _)| queue.is_unattended());
+        lossy.extend(unattended.map(|(_, worker)| worker.clone()));
+        if lossy.is_empty() {
+            return;
+        }
+
+        let stalled = self.stalled.iter().map(|stall| &stall.path);
+        for named in stalled.chain(&self.unfinished) {
+            lossy.remove(named);
+        }
+        self.unfinished.extend(lossy);
+    }
+
     fn note(&mut self, event: &TreeEvent) {
         match &event.report {
             // Intake that was killed at its deadline can miss a second one before it has exited.
@@ -188,6 +210,7 @@ impl TreeLog {
             Report::Waiting { .. } => "waited for a dependency",
             Report::Stalled { .. } => "exceeded its time",
             Report::Hung { .. } => "hung",
+            Report::Unfinished { .. } => "did not finish its work",
             _ => return true,
         };
         !event.path.contains('#') || self.repeats().admit(&event.path, what)
@@ -240,7 +263,8 @@ impl TreeLog {
 
     /// Removes the record of a supervisor that has exited, and returns it as a report.
     pub(crate) fn end_shutdown(&self, path: &str, reason: ExitReason) -> Option<ShutdownReport> {
-        let record = self.0.shutdowns.locked().remove(path)?;
+        let mut record = self.0.shutdowns.locked().remove(path)?;
+        record.add_losses();
         let took = record.since.map(|since| since.elapsed());
         Some(ShutdownReport {
             reason,
@@ -287,9 +311,26 @@ impl TreeLog {
         self.for_each_shutdown_above(path, |record| record.dropped.push(path.clone()));
     }
 
-    /// Records that a child did not get its shutdown time.
-    pub(crate) fn note_unfinished(&self, path: &Arc<str>) {
-        self.for_each_shutdown_above(path, |record| record.unfinished.push(path.clone()));
+    /// Records that a child did not get its shutdown time. Returns `false` if no shutdown reports that.
+    pub(crate) fn note_unfinished(&self, path: &Arc<str>) -> bool {
+        self.for_each_shutdown_above(path, |record| record.unfinished.push(path.clone()))
+    }
+
+    /// Records that a child has dropped accepted work. Returns `false` if no shutdown reports that.
+    pub(crate) fn note_loss(&self, path: &Arc<str>) -> bool {
+        self.for_each_shutdown_above(path, |record| {
+            record.lossy.insert(path.clone());
+        })
+    }
+
+    /// Records the work queues of a child that has stopped. Returns `false` if no shutdown does.
+    pub(crate) fn note_work_queues(&self, path: &Arc<str>, queues: &[Arc<QueueStatus>]) -> bool {
+        self.for_each_shutdown_above(path, |record| {
+            for queue in queues {
+                let entry = (queue.clone(), path.clone());
+                record.work_queues.insert(Arc::as_ptr(queue).addr(), entry);
+            }
+        })
     }
 
     /// Returns the owner of the user's values in the child at this path.
@@ -300,14 +341,22 @@ impl TreeLog {
         }
     }
 
-    /// Applies `change` to the running shutdown of each ancestor of this child.
-    fn for_each_shutdown_above(&self, path: &str, mut change: impl FnMut(&mut ShutdownRecord)) {
+    /// Applies `change` to the running shutdown of each ancestor of this child. Returns whether there
+    /// is any.
+    fn for_each_shutdown_above(
+        &self,
+        path: &str,
+        mut change: impl FnMut(&mut ShutdownRecord),
+    ) -> bool {
         let mut shutdowns = self.0.shutdowns.locked();
+        let mut is_recorded = false;
         for (end, _) in path.match_indices('/') {
             if let Some(record) = shutdowns.get_mut(&path[..end]) {
                 change(record);
+                is_recorded = true;
             }
         }
+        is_recorded
     }
 }
 
@@ -360,6 +409,7 @@ fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
         Report::Waiting { .. }
         | Report::StartFailed { .. }
         | Report::StoppedBadly { .. }
+        | Report::Unfinished { .. }
         | Report::Stalled { .. } => {
             tracing::warn!(target: LOG_TARGET, path, "{event}")
         }

@@ -417,6 +417,12 @@ pub enum Report<R> {
         /// Why it ended.
         reason: R,
     },
+    /// A child has stopped outside a shutdown, and has left messages, results of its tasks or jobs
+    /// of a work queue unhandled. In a shutdown, the report names such a child instead.
+    Unfinished {
+        /// Its id.
+        id: Arc<str>,
+    },
     /// A child did not start or stop in time and is killed.
     Stalled {
         /// Its id.

@@ -184,11 +184,22 @@ impl<H, R: Reason> Machine<H, R> {
             if stops_first(&child.spec, is_used) {
                 intake.push(key);
             }
-            // In a start order, the cleanup of this child may use any earlier one.
-            is_used |= !self.stops_together() && child.spec.shutdown != Shutdown::BrutalKill;
+            is_used |= self.may_use_earlier_children(&child.spec);
             next = self.children.earlier(key);
         }
         intake
+    }
+
+    /// Returns whether a child has a cleanup, which in a start order may use any earlier child.
+    fn may_use_earlier_children(&self, spec: &ChildSpec) -> bool {
+        !self.stops_together() && spec.shutdown != Shutdown::BrutalKill
+    }
+
+    fn is_used_by_later_child(&self, key: ChildKey) -> bool {
+        let later =
+            std::iter::successors(self.children.later(key), |key| self.children.later(*key));
+        let mut later = later.filter_map(|key| self.children.get(key));
+        !self.stops_together() && later.any(|child| self.may_use_earlier_children(&child.spec))
     }
 
     /// Checks whether a child that has just started or changed is intake. During a drain, it is
@@ -202,10 +213,13 @@ impl<H, R: Reason> Machine<H, R> {
             return;
         };
         self.drain.has_had_intake = true;
+        if self.drain.cause.is_none() {
+            return;
+        }
 
-        let is_used = !self.stops_together();
-        let is_intake = stops_first(&child.spec, is_used) || self.intake_of(key) != Intake::No;
-        if is_intake && self.drain.cause.is_some() {
+        // The rule is that of step 1, so the time of a child's first work does not change the order.
+        let is_used = self.is_used_by_later_child(key);
+        if stops_first(&child.spec, is_used) || self.intake_of(key) != Intake::No {
             self.stop_intake(key, now);
         }
     }

@@ -120,10 +120,18 @@ pub enum SpecError {
     /// A [change](crate::Tree::change) lists the children in another order.
     OtherOrder,
     /// A [change](crate::Tree::change) lists a child that the supervisor was not specified with, or
-    /// gives it another factory, mailbox, dispatcher, `drain` or handler budget.
+    /// gives it another factory.
     OtherChild {
         /// The id of the child.
         id: Arc<str>,
+    },
+    /// A [change](crate::Tree::change) gives a child another mailbox, dispatcher, `drain` or handler
+    /// budget.
+    FixedSetting {
+        /// The id of the child.
+        id: Arc<str>,
+        /// The name of the method that has set it.
+        setting: &'static str,
     },
     /// A child waits for a sibling that does not start before it.
     UnknownNeed {
@@ -164,7 +172,11 @@ impl fmt::Display for SpecError {
             ),
             SpecError::OtherChild { id } => write!(
                 f,
-                "child {id:?} is new, or differs in more than its policies; list a clone of the running child or leave it out, and use `start_child` to add or replace one"
+                "child {id:?} is new, or was built again; list a clone of the running child or leave it out, and use `start_child` to add or replace one"
+            ),
+            SpecError::FixedSetting { id, setting } => write!(
+                f,
+                "the setting `{setting}` of child {id:?} cannot be changed; terminate and delete the child, and add it again with `start_child`"
             ),
             SpecError::SignificantAndPermanent { id } => {
                 write!(

@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use tokio::time::timeout_at;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::host::RestartGroup;
-use treewarden_runtime::plumbing::{Owner, contain, when_unlocked};
+use treewarden_runtime::plumbing::{Owner, QueueStatus, contain, when_unlocked};
 use treewarden_runtime::{AddressState, ExitReason, Failure};
 
 use super::Serving;
@@ -219,6 +219,8 @@ pub(super) struct SpawnedKind {
     control: Arc<Control>,
     ending: Option<Arc<Mutex<Ending>>>,
     blame: Blame,
+    /// The work queues of a retired task.
+    work_queues: Vec<Arc<QueueStatus>>,
 }
 
 impl SpawnedKind {
@@ -300,6 +302,7 @@ impl SpawnedKind {
             control,
             ending,
             blame,
+            work_queues: Vec::new(),
         })
     }
 }
@@ -365,6 +368,7 @@ impl ChildKind for SpawnedKind {
         let Some(task) = self.task.take() else {
             return;
         };
+        self.work_queues = task.work_queues();
         let ending = self.ending.take();
         let blame = self.blame.clone();
         when_unlocked(move || {
@@ -381,6 +385,13 @@ impl ChildKind for SpawnedKind {
 
     fn release(&mut self) {
         self.retire();
+    }
+
+    fn work_queues(&self) -> Vec<Arc<QueueStatus>> {
+        match &self.task {
+            Some(task) => task.work_queues(),
+            None => self.work_queues.clone(),
+        }
     }
 
     fn is_gone(&self) -> bool {

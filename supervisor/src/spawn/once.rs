@@ -16,8 +16,8 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::ExitReason;
-use treewarden_runtime::plumbing::{Contained, contain, log_drop_panic};
+use treewarden_runtime::plumbing::{Attendance, Contained, contain, log_drop_panic};
+use treewarden_runtime::{ExitReason, Panic};
 
 use super::kind::not_started;
 use super::serving::OpenConnection;
@@ -286,6 +286,7 @@ pub(super) fn start(
         cell: cell.clone(),
         slot,
         spawned_at,
+        attendance: Attendance::default(),
     };
     cell.system.spawn_named_task(runtime, &shared.name, task);
     shared
@@ -308,9 +309,20 @@ struct Task {
     cell: Arc<SupervisorCell>,
     slot: usize,
     spawned_at: &'static Location<'static>,
+    attendance: Attendance,
 }
 
 impl Task {
+    /// Polls or drops the future as a possible worker of a work queue.
+    #[inline]
+    fn attend<R>(&mut self, run: impl FnOnce(&mut Option<TaskFuture>) -> R) -> Result<R, Panic> {
+        let (output, has_lost_job) = self.attendance.during(|| contain(|| run(&mut self.future)));
+        if has_lost_job {
+            self.cell.log.note_loss(&self.shared.path(&self.cell.path));
+        }
+        output
+    }
+
     fn poll_end(&mut self, cx: &mut Context<'_>) -> Poll<End> {
         let is_stopped;
         let deadline = {
@@ -344,9 +356,12 @@ impl Task {
             self.shared.cancel_token();
         }
 
-        let future = self.future.as_mut();
-        let future = future.expect("a task is not polled after its end");
-        let mut poll = || contain(|| future.as_mut().poll(cx));
+        let mut poll = || {
+            self.attend(|future| {
+                let future = future.as_mut().expect("a task is not polled after its end");
+                future.as_mut().poll(cx)
+            })
+        };
         let polled = if is_stopped {
             DRAINS.sync_scope((), poll)
         } else {
@@ -379,10 +394,16 @@ impl Task {
     /// Drops the future, reports an abnormal exit, and leaves the supervisor.
     fn finish(&mut self, end: End) {
         // `Drop` calls this again after a regular exit.
-        let Some(future) = self.future.take() else {
+        if self.future.is_none() {
             return;
-        };
+        }
+        let dropped = self.attend(|future| drop(future.take()));
+        let work_queues = self.attendance.end();
+
         let path = || self.shared.path(&self.cell.path);
+        if !work_queues.is_empty() {
+            self.cell.log.note_work_queues(&path(), &work_queues);
+        }
         if !matches!(end, End::Exited(_)) {
             self.cell.log.note_dropped(&path());
         }
@@ -405,7 +426,7 @@ impl Task {
                 (ExitReason::Killed, true)
             }
         };
-        match contain(|| drop(future)) {
+        match dropped {
             Ok(()) => {}
             // The original failure takes precedence.
             Err(panic) if is_abnormal => log_drop_panic(&path(), &panic),

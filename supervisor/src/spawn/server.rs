@@ -121,6 +121,8 @@ impl Tree {
     ///   the tree until its open connections have ended, so that they can still be stopped.
     /// - **In a group restart**, the connections are dropped, and the listener stays open.
     ///
+    /// A server does not remove the file of a Unix socket, and failing accepts do not affect readiness.
+    ///
     /// A restart of the supervisor itself restores only its listed children, so use
     /// [`Child::server`] below the root.
     #[track_caller]

@@ -99,13 +99,22 @@ impl Child {
         self.spec.id.parse().ok()
     }
 
-    /// Returns whether both are clones of one child, and differ at most in their policies.
-    pub(crate) fn runs_the_same_as(&self, other: &Child) -> bool {
-        let (one, another) = (&self.options, &other.options);
+    /// Returns whether both are clones of one child.
+    pub(crate) fn has_factory_of(&self, other: &Child) -> bool {
         Arc::ptr_eq(&self.blueprint, &other.blueprint)
-            && one.mailbox == another.mailbox
-            && one.dispatcher == another.dispatcher
-            && (one.drain, one.budget) == (another.drain, another.budget)
+    }
+
+    /// Returns a setting that differs in `other`, among those that are fixed once a child is built.
+    pub(crate) fn other_fixed_setting(&self, other: &Child) -> Option<&'static str> {
+        let (one, another) = (&self.options, &other.options);
+        let settings = [
+            ("mailbox", one.mailbox != another.mailbox),
+            ("dispatcher", one.dispatcher != another.dispatcher),
+            ("drain", one.drain != another.drain),
+            ("handler_budget", one.budget != another.budget),
+        ];
+        let (setting, _) = settings.into_iter().find(|(_, differs)| *differs)?;
+        Some(setting)
     }
 
     /// Like `custom`, but the blueprint also receives the child's position among its siblings.
@@ -145,7 +154,14 @@ impl Child {
     /// Declares that this child brings in new work, like a listener or the consumer of a queue.
     ///
     /// Such a child is stopped first, wherever it is in the start order. The supervisor then drains
-    /// its [one-shot futures](crate::Tree::spawn_once), and only then stops the other children.
+    /// its [one-shot futures](crate::Tree::spawn_once), and only then stops the other children. Give
+    /// an accept loop the tree's token or [`Shutdown::BrutalKill`]. Intake that is restarting is
+    /// stopped when it has started, or else at the end of the drain.
+    ///
+    /// A task that calls `spawn_once` on its supervisor counts as intake without this call, where that
+    /// cannot cost any work. It must have `BrutalKill`, or be the first child with a cleanup that the
+    /// supervisor would stop anyway. A loop with a shutdown time but without the tree's token keeps its
+    /// turn, because a stop does not reach it. The jobs that any other task leaves still drain.
     pub fn intake(mut self) -> Self {
         self.spec.extras_mut().is_intake = true;
         self
@@ -284,7 +300,8 @@ impl Child {
     /// except in singletons and kept items, where a drain could overlap with a successor.
     ///
     /// An actor that is stopped for a restart does not drain. Its mailbox stays open, and the next
-    /// incarnation handles it.
+    /// incarnation handles it. Unless this is `false`, the actor first handles the results of its
+    /// [tasks](treewarden_runtime::Context::pipe).
     pub fn drain(mut self, drain: bool) -> Self {
         self.options.drain = Some(drain);
         self

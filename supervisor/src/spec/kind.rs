@@ -11,7 +11,7 @@ use std::panic::Location;
 use std::sync::Arc;
 
 use treewarden_runtime::host::{HostHandle, Observer, RestartGroup};
-use treewarden_runtime::plumbing::Contained;
+use treewarden_runtime::plumbing::{Contained, QueueStatus};
 use treewarden_runtime::{
     ActorRef, AddressState, Dispatcher, HandlerBudget, LookupError, Mailbox, NodeReading, System,
     TreeSnapshot,
@@ -168,6 +168,12 @@ pub trait ChildKind: Send + 'static {
     #[doc(hidden)]
     fn close_mailbox(&mut self) -> bool {
         false
+    }
+
+    /// Returns the work queues from which the child's incarnations have taken jobs.
+    #[doc(hidden)]
+    fn work_queues(&self) -> Vec<Arc<QueueStatus>> {
+        Vec::new()
     }
 
     /// Turns the queued messages into dead letters. Only kinds with a mailbox need to implement it.

@@ -1,5 +1,6 @@
 //! The specification of a supervisor.
 
+#[cfg(feature = "config")]
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -228,6 +229,7 @@ impl Supervisor {
 
     /// Sets the number of identical children, if the supervisor has their factory. Those that stay
     /// keep their specifications, and the other children stay before or after them.
+    #[cfg(feature = "config")]
     pub(crate) fn set_size(&mut self, size: usize) {
         let Some(Equal { make, .. }) = &self.equal else {
             return;

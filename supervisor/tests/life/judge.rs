@@ -119,7 +119,11 @@ impl Facts {
         round.has_ended_once |= has_ended_itself
             || matches!(&event.report, Report::Ignored { .. })
             || matches!(&event.report, Report::StartFailed { reason, .. } if is_permanent(reason));
-        round.last_report = Some(event.report);
+
+        // Lost work is reported in addition to the exit that has lost it.
+        if !matches!(event.report, Report::Unfinished { .. }) {
+            round.last_report = Some(event.report);
+        }
 
         let parent = parent_of(&path);
         if let Some(plan) = plan_of(nodes, parent)

@@ -1,21 +1,21 @@
 //! Lives of a tree that has no setting at all. Every job that it accepts is done, or the report of
 //! its shutdown is not clean.
 //!
-//! A life has two rounds of random jobs. A failure and an operator's restart race with the first, and
-//! the shutdown with the second.
+//! A life has two rounds of random jobs. A failure, an operator's restart and the shrink of a pool
+//! race with the first, and the shutdown with the second.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use futures_util::FutureExt;
+use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 use treewarden_base::random::Random;
 use treewarden_runtime::ActionOrder;
-use treewarden_runtime::{
-    Actor, ActorRef, Context, Failure, Reply, Router, System, Work, WorkQueue,
-};
-use treewarden_supervisor::{Child, Pool, Supervisor, Tree};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System, Work, WorkQueue};
+use treewarden_supervisor::{Child, Pool, Supervisor, Tree, Workers};
 use treewarden_test_support::seeds::{for_seeds, seeds};
 
 use super::{SECOND, SEEDS, pick};
@@ -40,6 +40,12 @@ impl Ledger {
         assert!(closed.is_some(), "job {job} is done twice");
     }
 
+    /// Removes the jobs of one kind, and returns whether there were any.
+    fn write_off(&self, kind: &str) -> bool {
+        let open = &mut self.0.lock().unwrap().1;
+        open.extract_if(.., |_, other| *other == kind).count() > 0
+    }
+
     fn pending(&self) -> Vec<&'static str> {
         self.0.lock().unwrap().1.values().copied().collect()
     }
@@ -50,8 +56,8 @@ enum Msg {
     /// Stashed until the next `Unstash`, and then done.
     Stash(u32),
     Unstash,
-    /// Done by the message that a task returns.
-    Pipe(u32),
+    /// Done after a chain of this many tasks.
+    Pipe(u32, usize),
     /// Asks the store twice. Once it has started, it is a job, whatever its caller does.
     Transfer(ActorRef<Msg>, Reply<()>),
     Step(Reply<()>),
@@ -65,6 +71,31 @@ struct Worker {
     queue: Option<WorkQueue<u32>>,
     /// Outlives the instance, like the stash.
     is_unstashing: Arc<Mutex<bool>>,
+    /// The jobs in the tasks of this instance.
+    in_tasks: BTreeSet<u32>,
+}
+
+/// Returns a task that takes jobs from a queue, and does not complete the queue when it is stopped.
+fn task_worker(random: &mut Random, queue: &WorkQueue<u32>, ledger: &Ledger) -> Child {
+    let (queue, ledger) = (queue.clone(), ledger.clone());
+    let work = move || {
+        let (queue, ledger) = (queue.clone(), ledger.clone());
+        async move {
+            while let Some(work) = queue.next().await {
+                let job = *work;
+                sleep(STEP).await;
+                ledger.close(job);
+                work.done();
+            }
+        }
+    };
+
+    if random.one_in(2) {
+        return Child::future("task", work);
+    }
+    Child::spawned_with_token("task", move |token| {
+        token.run_until_cancelled_owned(work()).map(drop)
+    })
 }
 
 impl Worker {
@@ -95,8 +126,14 @@ impl Actor for Worker {
                 *self.is_unstashing.lock().unwrap() = true;
                 cx.unstash();
             }
-            Msg::Pipe(job) => {
-                cx.pipe(sleep(5 * STEP), move |()| Msg::Do(job)).await;
+            Msg::Pipe(job, 0) => {
+                self.in_tasks.remove(&job);
+                self.ledger.close(job);
+            }
+            Msg::Pipe(job, steps) => {
+                self.in_tasks.insert(job);
+                let next = move |()| Msg::Pipe(job, steps - 1);
+                cx.pipe(sleep(5 * STEP), next).await;
             }
             Msg::Transfer(store, reply) => {
                 let job = self.ledger.open("transfer");
@@ -113,7 +150,11 @@ impl Actor for Worker {
                 work.done();
                 self.pull(cx);
             }
-            Msg::Fail => return Err(Failure::msg("told to")),
+            // A failure ends the tasks of its own actor, like its handler.
+            Msg::Fail => {
+                self.in_tasks.iter().for_each(|job| self.ledger.close(*job));
+                return Err(Failure::msg("told to"));
+            }
         }
         Ok(())
     }
@@ -123,18 +164,21 @@ struct World {
     tree: Tree,
     ledger: Ledger,
     queue: WorkQueue<u32>,
-    pool: Router<Msg>,
+    task_queue: WorkQueue<u32>,
+    pool: Workers<Msg>,
     is_unstashing: Arc<Mutex<bool>>,
 }
 
 impl World {
     async fn start(random: &mut Random) -> Self {
         let (ledger, queue) = (Ledger::default(), WorkQueue::new(100));
+        let task_queue = WorkQueue::new(100);
         let is_unstashing = Arc::<Mutex<bool>>::default();
         let worker = Worker {
             ledger: ledger.clone(),
             queue: None,
             is_unstashing: is_unstashing.clone(),
+            in_tasks: BTreeSet::new(),
         };
         let puller = Worker {
             queue: Some(queue.clone()),
@@ -153,7 +197,7 @@ impl World {
         let members = ["a", "b", "c"].map(|id| child(id.into(), &worker));
         let app = Supervisor::one_for_one("app")
             .child(child("store".into(), &worker))
-            .child(child("piper".into(), &worker))
+            .child(task_worker(random, &task_queue, &ledger))
             .child(pick(random, &strategies).children(members));
         let size = 1 + random.below(3);
         let pool = Pool::new("pool", size, move |n| child(n.to_string(), &worker));
@@ -163,10 +207,11 @@ impl World {
         let system = System::builder("test").seed(random.next_u64()).build();
         let tree = app.start(&system).await.unwrap();
         World {
-            pool: pool.find(&tree).unwrap().router().clone(),
+            pool: pool.find(&tree).unwrap(),
             tree,
             ledger,
             queue,
+            task_queue,
             is_unstashing,
         }
     }
@@ -181,14 +226,12 @@ impl World {
         let is_accepted = match random.below(6) {
             0 => member.tell(Msg::Do(open("tell"))).await.is_ok(),
             1 => member.tell(Msg::Stash(open("stash"))).await.is_ok(),
-            2 => self.pool.tell(Msg::Do(open("pool"))).await.is_ok(),
+            2 => self.pool.router().tell(Msg::Do(open("pool"))).await.is_ok(),
             3 => self.queue.push(open("queue")).await.is_ok(),
-            // A task ends with its actor's instance, so its actor is one that never restarts.
-            4 => self
-                .actor("piper")
-                .tell(Msg::Pipe(open("task")))
-                .await
-                .is_ok(),
+            4 => {
+                let job = Msg::Pipe(open("task"), 1 + random.below(3));
+                member.tell(job).await.is_ok()
+            }
             _ => {
                 let store = self.actor("store");
                 let transfer = member.ask(|reply| Msg::Transfer(store, reply));
@@ -197,6 +240,21 @@ impl World {
             }
         };
         assert!(is_accepted, "a running tree accepts work");
+    }
+
+    async fn submit_to_task(&self) {
+        let job = self.ledger.open("task queue");
+        assert!(self.task_queue.push(job).await.is_ok());
+    }
+
+    /// Gives the pool some jobs that it stashes, and then begins to shrink it.
+    async fn shrink(&self, random: &mut Random) -> JoinHandle<()> {
+        for _ in 0..random.below(3) {
+            let job = Msg::Stash(self.ledger.open("pool stash"));
+            assert!(self.pool.router().tell(job).await.is_ok());
+        }
+        let pool = self.pool.clone();
+        tokio::spawn(async move { pool.resize(1).await.unwrap() })
     }
 
     /// Restarts a member as an operator does. That is refused while the member is restarting anyway.
@@ -217,10 +275,19 @@ impl World {
 async fn live(random: &mut Random) {
     let world = World::start(random).await;
 
+    let mut events = world.tree.events();
+
     // One failure is within OTP's intensity.
     let (failure_at, restart_at) = (random.below(30), random.below(30));
+    let (shrink_at, mut shrinking) = (random.below(60), None);
     for step in 0..30 {
         world.submit(random).await;
+        if random.one_in(6) {
+            world.submit_to_task().await;
+        }
+        if step == shrink_at {
+            shrinking = Some(world.shrink(random).await);
+        }
         if step == failure_at {
             let paths = ["group/a", "group/b", "group/c", "pool/0", "pullers/0"];
             let failing = world.actor(pick(random, &paths));
@@ -230,6 +297,19 @@ async fn live(random: &mut Random) {
             world.restart(pick(random, &["a", "b", "c"])).await;
         }
     }
+
+    // No message opens the stash of a removed worker, so an event must report its loss.
+    if let Some(shrinking) = shrinking {
+        shrinking.await.unwrap();
+        let remaining = world.actor("pool/0");
+        assert!(remaining.tell(Msg::Unstash).await.is_ok());
+        remaining.ask(Msg::Step).await.unwrap();
+
+        let mut events = std::iter::from_fn(|| events.try_recv().ok());
+        let is_reported = events.any(|event| event.to_string().contains("did not finish its work"));
+        assert_eq!(world.ledger.write_off("pool stash"), is_reported);
+    }
+
     world.unstash().await;
     let all_done = timeout(30 * SECOND, async {
         while !world.ledger.pending().is_empty() {
@@ -249,9 +329,17 @@ async fn live(random: &mut Random) {
         world.unstash().await;
     }
 
+    // In some lives, the shutdown meets a task that has jobs left, or is in its last one.
+    if random.one_in(4) {
+        for _ in 0..pick(random, &[1, 10, 100]) {
+            world.submit_to_task().await;
+        }
+        sleep(STEP / 2).await;
+    }
+
     let report = world.tree.shutdown().await;
     let lost = world.ledger.pending();
-    let is_expected = |kind: &&str| keeps_stashes && *kind == "stash";
+    let is_expected = |kind: &&str| (keeps_stashes && *kind == "stash") || *kind == "task queue";
     assert!(lost.iter().all(is_expected), "a stop has lost {lost:?}");
     assert_eq!(report.is_clean(), lost.is_empty(), "{lost:?}: {report}");
 }

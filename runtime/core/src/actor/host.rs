@@ -36,7 +36,7 @@ use crate::{
         reference::{ActorRef, AddressState},
         watchdog::{HandlerBudget, Overrun},
     },
-    base::dead_letter_reason::DeadLetterReason,
+    base::{dead_letter_reason::DeadLetterReason, queue_status::QueueStatus},
     failure::exit::ExitReason,
     mailbox::{Mailbox, MailboxLoad},
     message::suspect::Suspect,
@@ -153,6 +153,10 @@ pub trait Observer: Send + Sync + 'static {
     /// and runs [`Actor::stopped`](crate::Actor::stopped). It must not block.
     fn on_stopping(&self) {}
 
+    /// Is called before an exit that the host has requested, if it discards results of the actor's
+    /// tasks. It must not block.
+    fn on_lost_results(&self) {}
+
     /// Is called by a run loop that is outside user code. It must not block.
     fn on_recycling(&self, step: RecyclingStep) {
         let _ = step;
@@ -203,6 +207,13 @@ impl HostHandle {
             self.core().apply(input);
         }
         self.have_commands_read();
+    }
+
+    /// Like [`stop`](Self::stop) without a drain, but the instance first handles the results of its
+    /// tasks. The next incarnation takes over the mailbox, and could not interpret those.
+    pub fn stop_after_tasks(&self) {
+        self.core().send_command(command::FINISH_TASKS);
+        self.stop(false);
     }
 
     /// Replaces the instance without an exit. The next incarnation receives all unhandled messages,
@@ -294,10 +305,20 @@ impl HostHandle {
         self.target.close();
     }
 
-    /// Returns whether messages are queued or stashed, or wait in a work queue of this actor that
-    /// has no worker left.
+    /// Returns whether messages are queued or stashed.
     pub fn has_messages(&self) -> bool {
-        self.queue_depth() > 0 || self.target.has_stashed() || self.core().has_unattended_work()
+        self.queue_depth() > 0 || self.target.has_stashed()
+    }
+
+    /// Returns the work queues from which any incarnation has taken items.
+    pub fn work_queues(&self) -> Vec<Arc<QueueStatus>> {
+        self.core().work_queues()
+    }
+
+    /// Returns whether the run loop has found its mailbox empty after its last handler, and no message
+    /// has been sent since. Unlike an empty queue, that rules out a handler that is about to start.
+    pub fn is_parked(&self) -> bool {
+        self.target.is_parked()
     }
 
     /// Turns the queued messages into dead letters before the next start. Any `reason` other than
@@ -400,6 +421,7 @@ pub(crate) trait Hosted: Send + Sync {
     fn reopen(&self);
     fn drain(&self, request: Input);
     fn queue_depth(&self) -> usize;
+    fn is_parked(&self) -> bool;
     fn mailbox_load(&self) -> MailboxLoad;
     fn has_stashed(&self) -> bool;
     fn times_stashed(&self) -> u64;
@@ -433,6 +455,10 @@ impl<M: Send + 'static> Hosted for Cell<M> {
 
     fn queue_depth(&self) -> usize {
         self.queue.len()
+    }
+
+    fn is_parked(&self) -> bool {
+        self.queue.is_parked()
     }
 
     fn mailbox_load(&self) -> MailboxLoad {

@@ -9,6 +9,7 @@ pub(crate) mod insertion_map;
 #[doc(hidden)]
 pub mod keys;
 pub(crate) mod lifo;
+pub(crate) mod queue_status;
 pub(crate) mod sharded_map;
 pub(crate) mod task_scheduler;
 

@@ -9,7 +9,7 @@ pub(crate) mod exit;
 pub(crate) mod panics;
 
 use std::{
-    any::type_name, backtrace::Backtrace, error::Error, fmt, mem::needs_drop, panic::Location,
+    any::type_name, backtrace::Backtrace, error::Error, fmt, io, mem::needs_drop, panic::Location,
     sync::Arc,
 };
 
@@ -22,9 +22,12 @@ use crate::failure::panics::Contained;
 ///
 /// A supervisor keeps the last failures of a child, so a [`Reply`](crate::Reply) in an error would
 /// keep its asker waiting. A failure therefore keeps only the text of an error that returns a message,
-/// such as [`TellError`](crate::TellError) or a channel's `SendError`. The same applies to an error of
-/// your own if the handler of an ask returns it without dropping the reply. An error of your own must
-/// not own the reply of another message.
+/// such as [`TellError`](crate::TellError) or a channel's `SendError`.
+///
+/// The error of a handler is likewise replaced with its text at the actor's exit, if its type could own
+/// a reply. [`Actor::stopped`](crate::Actor::stopped) can still downcast it. Monitors and supervisors
+/// can downcast a type without a destructor, such as an enum of `Copy` values, and the errors of the
+/// standard library and of Treewarden.
 ///
 /// ```
 /// use treewarden_runtime::Failure;
@@ -77,21 +80,24 @@ impl Failure {
                 let AsError(failure) = *failure;
                 failure
             }
-            Err(error) => Self::new(error, None, false).of_program(),
+            Err(error) => Self::new(error, None, false).of_type::<Box<dyn Error>>(),
         }
     }
 
     /// Creates a failure that is displayed as `text`, which can be more specific than the error.
     #[track_caller]
-    pub fn with_text(error: impl Error + Send + Sync + 'static, text: impl Into<Box<str>>) -> Self {
-        Self::new(Box::new(error), Some(text.into()), false)
+    pub fn with_text<E: Error + Send + Sync + 'static>(
+        error: E,
+        text: impl Into<Box<str>>,
+    ) -> Self {
+        Self::new(Box::new(error), Some(text.into()), false).of_type::<E>()
     }
 
     /// Creates a failure that a retry would meet again, such as unreadable data. A child whose
     /// restart fails with it stays stopped until it is restarted explicitly, or its supervisor is.
     #[track_caller]
-    pub fn permanent(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
-        Self::new(error.into(), None, true)
+    pub fn permanent<E: Into<Box<dyn Error + Send + Sync>>>(error: E) -> Self {
+        Self::new(error.into(), None, true).of_type::<E>()
     }
 
     #[track_caller]
@@ -188,24 +194,58 @@ impl Failure {
         std::iter::successors(Some(first), |&error| error.source())
     }
 
-    fn of_program(mut self) -> Self {
+    /// Records whether the error of a new failure, which had the type `E`, may own a `Reply`.
+    fn of_type<E>(self) -> Self {
+        if needs_drop::<E>() {
+            self.of_type_named(type_name::<E>())
+        } else {
+            self
+        }
+    }
+
+    fn of_type_named(mut self, name: &str) -> Self {
+        // These two types of the libraries can contain any other error.
+        let of_io = self.downcast_ref::<io::Error>();
+        let of_failure = self.downcast_ref::<AsError>();
+        let may_own_reply = !has_only_library_types(name)
+            || of_io.is_some_and(|error| error.get_ref().is_some())
+            || of_failure.is_some_and(|AsError(failure)| failure.inner.may_own_reply);
+
         if let Some(inner) = Arc::get_mut(&mut self.inner) {
-            inner.may_own_reply = true;
+            inner.may_own_reply = may_own_reply;
         }
         self
     }
 
     /// Replaces an error that may own a `Reply` with its text, because only the drop of that error
-    /// could end the ask.
+    /// could end the ask. An I/O error keeps its kind.
     pub(crate) fn without_reply(mut self) -> Self {
-        if self.inner.may_own_reply
-            && let Ok(text) = panics::contain(|| format!("{self:#}"))
-            && let Some(inner) = Arc::get_mut(&mut self.inner)
-        {
-            inner.error = Contained::new(text.into(), "the error of a failure");
-            inner.text = None;
+        if !self.inner.may_own_reply {
+            return self;
         }
-        self
+
+        // The error's `Display` and `source` are the user's code.
+        let text = panics::contain(|| format!("{self:#}"))
+            .unwrap_or_else(|_| "the `Display` of the error panicked".into());
+        let error: Box<dyn Error + Send + Sync> = match self.downcast_ref::<io::Error>() {
+            Some(error) => Box::new(io::Error::new(error.kind(), text)),
+            None => text.into(),
+        };
+
+        // A failure that the program still shares keeps its backtrace.
+        let backtrace = match Arc::get_mut(&mut self.inner) {
+            Some(inner) => std::mem::replace(&mut inner.backtrace, Backtrace::disabled()),
+            None => Backtrace::disabled(),
+        };
+        Self {
+            inner: Arc::new(Inner {
+                error: Contained::new(error, "the error of a failure"),
+                text: None,
+                backtrace,
+                may_own_reply: false,
+                ..*self.inner
+            }),
+        }
     }
 
     /// Appends a remark to the text. A failure that is already shared stays as it is.
@@ -228,16 +268,16 @@ impl<E: Error + Send + Sync + 'static> From<E> for Failure {
             return Self::msg(error.to_string());
         }
 
-        let failure = Self::new(Box::new(error), None, false);
-        let is_known = ["std::", "core::", "alloc::", "treewarden"]
-            .iter()
-            .any(|library| type_name::<E>().starts_with(library));
-        if needs_drop::<E>() && !is_known {
-            failure.of_program()
-        } else {
-            failure
-        }
+        Self::new(Box::new(error), None, false).of_type::<E>()
     }
+}
+
+/// Returns whether a type and all its parameters are those of the standard library or of Treewarden.
+fn has_only_library_types(type_name: &str) -> bool {
+    const LIBRARIES: [&str; 4] = ["std::", "core::", "alloc::", "treewarden"];
+    let is_known = |path: &str| LIBRARIES.iter().any(|library| path.starts_with(library));
+    let mut words = type_name.split(|c: char| !c.is_alphanumeric() && c != '_' && c != ':');
+    words.all(|word| word != "dyn" && (!word.contains("::") || is_known(word)))
 }
 
 /// Returns whether the type with this name is an error of Treewarden that returns a message to its

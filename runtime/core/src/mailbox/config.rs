@@ -37,6 +37,8 @@ type KeyFn<M> = Arc<dyn Fn(&M, &mut DefaultHasher) + Send + Sync>;
 /// # Ok(())
 /// # }
 /// ```
+///
+#[doc = include_str!("../../docs/deadlocks.md")]
 #[derive(Clone)]
 pub struct Mailbox {
     capacity: usize,
@@ -151,6 +153,11 @@ impl Mailbox {
     /// refused. Senders never wait. Messages with the same key stay in order. Monitor messages come
     /// before all others. Timer messages and pulled work come next, but if they follow each other
     /// without a gap, the other queued messages are served in between.
+    ///
+    /// A key that sends less than its share loses no message, and each waits at most one turn of every
+    /// other key. A heavy message may displace messages of several keys, but only from queues that are
+    /// longer than its own would be. It is refused if that frees too few bytes. This method and
+    /// [`shed`](Self::shed) replace each other.
     ///
     /// Only keys with queued messages use memory, so the capacity bounds their number. `key_of` is
     /// called once for each message, on the sender's thread with no lock held. Keys are identified

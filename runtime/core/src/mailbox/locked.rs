@@ -409,6 +409,10 @@ impl<T> Locked<T> {
         lock(&self.state).queue.len()
     }
 
+    pub(super) fn is_parked(&self) -> bool {
+        self.parked.load(Relaxed)
+    }
+
     pub(super) fn sheds_load(&self) -> bool {
         matches!(self.policy, Policy::Shed(_) | Policy::Fair)
     }

@@ -300,6 +300,14 @@ impl<T> Queue<T> {
         }
     }
 
+    /// Returns whether the consumer has parked, and no message has been sent since.
+    pub(crate) fn is_parked(&self) -> bool {
+        match &self.kind {
+            Kind::Fifo { fifo, .. } => fifo.is_parked(),
+            Kind::Locked(locked) => locked.is_parked(),
+        }
+    }
+
     /// Returns the limit on the total weight of the queued messages.
     pub(crate) fn weight_bytes_max(&self) -> usize {
         match &self.kind {

@@ -321,6 +321,21 @@ impl<M: Send + 'static> Cell<M> {
         is_due && !self.queue.is_empty()
     }
 
+    /// Moves the task results ahead of the unstashed messages, and returns their number.
+    pub(crate) fn put_task_results_first(&self) -> usize {
+        if !self.core.has_stash() {
+            return 0;
+        }
+        self.with_stash(|stashed| {
+            let (results, mut messages): (VecDeque<_>, _) =
+                stashed.replay.drain(..).partition(is_task_result);
+            let count = results.len();
+            stashed.replay = results;
+            stashed.replay.append(&mut messages);
+            count
+        })
+    }
+
     /// Passes the stash of an incarnation that has ended on to the next one.
     pub(crate) fn settle_stash(&self, task_results: TaskResults) {
         if !self.core.has_stash() {
@@ -345,6 +360,11 @@ impl<M: Send + 'static> Cell<M> {
             self.core.send_command(command::REPLAY);
         } else {
             self.core.take_commands(command::REPLAY);
+        }
+
+        // The result of a cancelled task is no loss, and neither is a job that returns to its queue.
+        if task_results == TaskResults::Report && stale.iter().any(outlasts_recycling) {
+            self.core.report_lost_results();
         }
         for envelope in stale {
             self.discard(envelope, DeadLetterReason::Stale);

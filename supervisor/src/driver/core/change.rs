@@ -70,8 +70,12 @@ impl Core {
         for child in &supervisor.children {
             let id = &child.spec.id;
             let index = unmatched.get_mut(&**id).and_then(Vec::pop);
-            let index = index.filter(|index| self.initial[*index].0.runs_the_same_as(child));
+            let index = index.filter(|index| self.initial[*index].0.has_factory_of(child));
             let index = index.ok_or_else(|| SpecError::OtherChild { id: id.clone() })?;
+            if let Some(setting) = self.initial[index].0.other_fixed_setting(child) {
+                let id = id.clone();
+                return Err(SpecError::FixedSetting { id, setting });
+            }
 
             // The order of the list is a setting too, and is not applied.
             if changed.last().is_some_and(|(last, _)| *last > index) {

@@ -116,10 +116,25 @@ impl ChildEntry {
 
     /// Closes the mailbox of a child that will not start again, and reports what is left in it.
     fn close_mailbox(&mut self) {
-        // The report already names an overdue child as stalled.
-        if self.kind.close_mailbox() && !self.is_reported && !self.is_overdue {
+        // An overdue child has been reported as stalled.
+        let is_unreported = !self.is_reported && !self.is_overdue;
+        let mut has_left_work = self.kind.close_mailbox();
+
+        // A shutdown reads the work queues at its end.
+        let queues = self.kind.work_queues();
+        if !queues.is_empty() {
+            if self.observer.log.note_work_queues(self.path(), &queues) {
+                self.is_reported = true;
+            } else {
+                has_left_work |= queues.iter().any(|queue| queue.is_unattended());
+            }
+        }
+
+        if has_left_work && is_unreported {
             self.is_reported = true;
-            self.observer.log.note_unfinished(self.path());
+            if !self.observer.log.note_unfinished(self.path()) {
+                self.observer.report_unfinished();
+            }
         }
     }
 
@@ -254,6 +269,17 @@ impl Observer for ChildObserver {
         }
     }
 
+    fn on_lost_results(&self) {
+        // The owner of a tree without default drains limits the time for tasks itself.
+        let is_expected = self
+            .cell
+            .upgrade()
+            .is_none_or(|cell| !cell.drains_by_default);
+        if !is_expected && !self.log.note_loss(&self.path) {
+            self.report_unfinished();
+        }
+    }
+
     fn time_for_tasks(&self) -> Option<Duration> {
         let cell = self.cell.upgrade()?;
         let core = cell.core.locked();
@@ -277,6 +303,17 @@ impl Observer for ChildObserver {
 impl ChildObserver {
     fn key(&self) -> Option<ChildKey> {
         ChildKey::from_bits(self.child.load(Ordering::Acquire))
+    }
+
+    /// Reports lost work that no shutdown report covers.
+    #[cold]
+    fn report_unfinished(&self) {
+        let id = self.id(self.cell.upgrade().as_deref());
+        self.log.record(TreeEvent {
+            path: self.path.clone(),
+            report: Report::Unfinished { id },
+            suspect: None,
+        });
     }
 
     /// Returns `None` if the child has no key, or if the supervisor was dropped.

@@ -18,10 +18,7 @@ use std::{
     collections::HashSet,
     ops::{Deref, DerefMut},
     ptr,
-    sync::{
-        Arc, MutexGuard,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::{Arc, MutexGuard, atomic::Ordering},
 };
 
 use slab::Slab;
@@ -43,6 +40,7 @@ use crate::{
         tasks::Tasks,
         timer::Timers,
     },
+    base::queue_status::QueueStatus,
     failure::{Failure, exit::ExitReason},
 };
 
@@ -67,6 +65,10 @@ pub(super) mod mark {
     pub(super) const REGISTERED: u16 = 1 << 8;
     /// The owner of the address needs its [`OwnMessages`](super::OwnMessages).
     pub(super) const COUNTS_OWN: u16 = 1 << 9;
+    /// The address has taken items from a work queue.
+    pub(super) const HAS_WORK_QUEUE: u16 = 1 << 10;
+    /// The address has had a stream.
+    pub(super) const HAS_STREAM: u16 = 1 << 11;
 }
 
 /// See the [module](self). Every supervised address has this state, so the fields that few of them
@@ -94,9 +96,8 @@ struct ColderState {
     /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor,
     /// and for each subscription to a cluster topic.
     intakes: Vec<Arc<intake::Signal>>,
-    /// A signal of each work queue from which any incarnation has pulled. It is set while that queue
-    /// has items but no worker.
-    work_queues: Vec<Arc<AtomicBool>>,
+    /// The work queues from which any incarnation has taken items.
+    work_queues: Vec<Arc<QueueStatus>>,
     /// When the run loop last parked, and how many messages it had taken by then.
     idle: Option<(Instant, u64)>,
     /// A pending failure request: the incarnation number and the failure.
@@ -276,6 +277,13 @@ impl Core {
     pub(super) fn report_stopping(&self) {
         if let Some(observer) = self.observer() {
             observer.on_stopping();
+        }
+    }
+
+    #[cold]
+    pub(crate) fn report_lost_results(&self) {
+        if let Some(observer) = self.observer() {
+            observer.on_lost_results();
         }
     }
 
@@ -519,23 +527,17 @@ impl Core {
         }
     }
 
-    /// Records that the actor pulls from the work queue with this signal.
-    pub(crate) fn note_work_queue(&self, is_unattended: &Arc<AtomicBool>) {
-        let mut cold = self.make_cold();
-        let queues = &mut cold.colder().work_queues;
-        // Only a queue that still exists, or has lost items, is of interest.
-        queues.retain(|other| Arc::strong_count(other) > 1 || other.load(Ordering::Acquire));
-        if !queues.iter().any(|other| Arc::ptr_eq(other, is_unattended)) {
-            queues.push(is_unattended.clone());
-        }
+    /// Records that the actor takes items from this work queue.
+    pub(crate) fn note_work_queue(&self, queue: &Arc<QueueStatus>) {
+        queue.add_to(&mut self.make_cold().colder().work_queues);
+        self.marks.fetch_or(mark::HAS_WORK_QUEUE, Ordering::SeqCst);
     }
 
-    /// Returns whether a work queue from which the actor has pulled has items but no worker.
-    pub(crate) fn has_unattended_work(&self) -> bool {
-        let cold = self.cold();
-        let colder = cold.as_ref().and_then(|cold| cold.colder.as_ref());
-        let mut queues = colder.into_iter().flat_map(|colder| &colder.work_queues);
-        queues.any(|is_unattended| is_unattended.load(Ordering::Acquire))
+    pub(crate) fn work_queues(&self) -> Vec<Arc<QueueStatus>> {
+        if !self.is_marked(mark::HAS_WORK_QUEUE) {
+            return Vec::new();
+        }
+        self.make_cold().colder().work_queues.clone()
     }
 
     /// Registers a resource that ends with the incarnation, and returns its key.
@@ -575,11 +577,15 @@ impl Core {
 
     /// Returns the gate for a new stream. `create` runs under the lock if there is none.
     pub(crate) fn make_stream_gate(&self, create: &dyn Fn() -> Arc<StreamGate>) -> Arc<StreamGate> {
+        self.marks.fetch_or(mark::HAS_STREAM, Ordering::SeqCst);
         let mut cold = self.make_cold();
         cold.colder().stream_gate.get_or_insert_with(create).clone()
     }
 
     pub(super) fn stream_gate(&self) -> Option<Arc<StreamGate>> {
+        if !self.is_marked(mark::HAS_STREAM) {
+            return None;
+        }
         self.cold()?.colder.as_ref()?.stream_gate.clone()
     }
 

@@ -58,11 +58,14 @@ pub(super) const TRACE: u32 = 1 << 23;
 /// state names.
 pub(super) const IN_RESTART_GROUP: u32 = 1 << 24;
 
+/// A flag: the stop is for a restart, and the instance first handles the results of its tasks.
+pub(crate) const FINISH_TASKS: u32 = 1 << 25;
+
 /// A flag, not a command: the run loop will read this word before it parks, so it needs no wake-up.
-const ATTENDS: u32 = 1 << 25;
+const ATTENDS: u32 = 1 << 26;
 
 /// Returns the command word after `input`.
-#[inline]
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn stepped(word: u32, input: Input) -> u32 {
     word & !lifecycle::BITS | Lifecycle::from_bits(word).step(input).to_bits()
 }
@@ -87,9 +90,21 @@ impl Core {
     }
 
     /// Applies an input, and returns the new state. The caller must wake the run loop.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn apply(&self, input: Input) -> Lifecycle {
-        Lifecycle::from_bits(self.update(|word| stepped(word, input))).step(input)
+        // `update` is not inlined, so it would interpret the input at run time.
+        let mut word = self.commands();
+        loop {
+            let next = stepped(word, input);
+            let order = Ordering::SeqCst;
+            match self
+                .commands
+                .compare_exchange_weak(word, next, order, order)
+            {
+                Ok(_) => return Lifecycle::from_bits(next),
+                Err(current) => word = current,
+            }
+        }
     }
 
     /// Requests a drain that the run loop sees only together with its hold.
@@ -99,7 +114,7 @@ impl Core {
 
     /// Requests a start, and clears the requests that were meant for the previous incarnation.
     pub(crate) fn request_start(&self) {
-        const OF_AN_INCARNATION: u32 = KILL | FAIL | IN_RESTART_GROUP;
+        const OF_AN_INCARNATION: u32 = KILL | FAIL | FINISH_TASKS | IN_RESTART_GROUP;
         self.update(|word| stepped(word, Input::Start) & !OF_AN_INCARNATION | START);
     }
 

@@ -19,7 +19,7 @@ use crate::{
 /// Why no more messages are handled.
 pub(super) enum Interrupted<E> {
     /// A handler returned an error.
-    Failed { error: E, has_dropped_reply: bool },
+    Failed(E),
     /// A handler was cancelled by the watchdog.
     Overran(HandlerOverran),
     /// The watchdog has given the address to another run loop.
@@ -90,12 +90,10 @@ where
         this.serving.take_queue_back();
 
         // Only the handler's result shows whether a dropped reply was forgotten or lost in a crash.
-        let mut has_dropped_reply = false;
         match &polled {
             // Waiting senders get the free capacity now, because the handler may take a while.
             Poll::Pending => this.serving.consumer.publish(),
             Poll::Ready(result) if scope::is_unsettled() => {
-                has_dropped_reply = true;
                 scope::settle_unanswered(match result {
                     Ok(()) => AskError::NoReply,
                     Err(_) => AskError::CrashedWhileHandling,
@@ -103,10 +101,7 @@ where
             }
             Poll::Ready(_) => {}
         }
-        polled.map_err(|error| Interrupted::Failed {
-            error,
-            has_dropped_reply,
-        })
+        polled.map_err(Interrupted::Failed)
     }
 }
 

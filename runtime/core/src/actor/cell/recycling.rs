@@ -28,6 +28,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(3);
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TaskResults {
     Discard,
+    /// They are discarded, and the observer learns of that.
+    Report,
     /// The next incarnation handles them.
     Keep,
 }

@@ -39,7 +39,7 @@ use crate::{
         exit::ExitReason,
         panics::{Owner, contain},
     },
-    message::{scope, suspect::Suspect},
+    message::{error::AskError, scope, suspect::Suspect},
 };
 
 /// Serves an address until it ends or [rests](super::address), as its [`Phase`] then shows. After a
@@ -246,12 +246,8 @@ where
                 instance.cx.message = None;
                 reason
             }
-            Ended::Returned(Err(Interrupted::Failed {
-                error,
-                has_dropped_reply,
-            })) => {
-                let may_keep_asker = instance.cx.is_request && !has_dropped_reply;
-                handler_failed(&cell.core, failed::<A>(error), may_keep_asker)
+            Ended::Returned(Err(Interrupted::Failed(error))) => {
+                cell.core.explain(failed::<A>(error))
             }
             // `Handling` began the interruption, and the guard has settled the dropped replies as a
             // crash. The interruption ends here, so that it does not apply to `stopped`.
@@ -430,10 +426,21 @@ fn exited<A: Actor>(mut cx: Context<A>, kept: &mut Option<A>, reason: ExitReason
         label,
         context: cx.message.take(),
     });
-    let reason = drop_actor(core, kept.take(), reason);
+    let reason = match drop_actor(core, kept.take(), reason) {
+        // The exit is kept for long, so a reply in the error of a handler would keep its asker waiting.
+        ExitReason::Failed(failure) if suspect.is_some() => {
+            ExitReason::Failed(without_reply(failure))
+        }
+        reason => reason,
+    };
     let incarnation = core.incarnation();
     core.set_last_exit(incarnation, reason.clone());
-    cx.cell.settle_stash(TaskResults::Discard);
+
+    // After any other exit, the program has asked for the stop, or the failure is reported.
+    cx.cell.settle_stash(match reason {
+        ExitReason::Shutdown => TaskResults::Report,
+        _ => TaskResults::Discard,
+    });
     Outcome::Ended(Life::Exited {
         incarnation,
         reason,
@@ -454,16 +461,9 @@ pub(super) fn drop_actor<A>(core: &Core, actor: A, reason: ExitReason) -> ExitRe
     }
 }
 
-/// Returns the exit reason for the error of a handler. If `may_keep_asker`, the reply of its request
-/// may be in that error, which is kept for long.
 #[cold]
-fn handler_failed(core: &Core, reason: ExitReason, may_keep_asker: bool) -> ExitReason {
-    core.explain(match reason {
-        ExitReason::Failed(failure) if may_keep_asker => {
-            ExitReason::Failed(failure.without_reply())
-        }
-        reason => reason,
-    })
+fn without_reply(failure: Failure) -> Failure {
+    scope::discarding(AskError::CrashedWhileHandling, || failure.without_reply())
 }
 
 fn failed<A: Actor>(error: A::Error) -> ExitReason {

@@ -23,6 +23,10 @@ use crate::{
     message::envelope::{Envelope, MessageContext},
 };
 
+/// The longest chain of tasks that an actor completes before a restart. An actor that polls, or that
+/// retries an ask to the failed sibling, would otherwise hold up its group until it is killed.
+const TASK_ROUNDS_MAX: usize = 16;
+
 /// An actor instance and its context.
 pub(super) struct Instance<'a, A: Actor> {
     pub(super) actor: &'a mut A,
@@ -109,7 +113,12 @@ pub(super) fn serve<'t, A: Actor, W: Watch>(
                     }
                     parked => parked,
                 },
-                Next::End => return Ok(Some(serving.requested_exit())),
+                Next::End => {
+                    if serving.cell.core.commands() & command::FINISH_TASKS != 0 {
+                        Box::pin(finish_tasks(serving, instance)).await?;
+                    }
+                    return Ok(Some(serving.requested_exit()));
+                }
             };
 
             // A busy actor yields when its budget is spent, and a parked one waits for its wake-up.
@@ -348,6 +357,34 @@ async fn replay<A: Actor, W: Watch>(
     serving.watch.begin(cx.in_handler);
     let handler = actor.handle(envelope.message, cx);
     Handling { handler, serving }.await
+}
+
+/// Handles the results of the actor's tasks, and leaves all other messages to the next incarnation.
+async fn finish_tasks<A: Actor, W: Watch>(
+    serving: &mut ServeGuard<'_, A::Msg, W>,
+    instance: &mut Instance<'_, A>,
+) -> Result<(), Interrupted<A::Error>> {
+    let cell = serving.shared;
+
+    // The first round does not wait, so that a slow task does not hold up the present results.
+    for round in 0..=TASK_ROUNDS_MAX {
+        if round > 0
+            && let Some(tasks) = cell.core.running_tasks()
+        {
+            serving.consumer.publish();
+            tasks.wait_below(1, cell.clone()).await;
+        }
+
+        for _ in 0..cell.put_task_results_first() {
+            if cell.core.is_to_fail() {
+                return Ok(());
+            }
+            replay(serving, instance).await?;
+            instance.cx.settle_message();
+            instance.cx.in_handler = None;
+        }
+    }
+    Ok(())
 }
 
 impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {

@@ -63,6 +63,9 @@ impl<A: Actor> Context<A> {
     /// is orderly: then it is waited for, within the child's `shutdown` time, or for five seconds
     /// if the actor has no supervisor. The returned handle cancels it earlier.
     ///
+    /// A drain handles the result. So does an actor that its supervisor stops for a restart, which
+    /// follows a chain of up to 16 tasks. The supervisor reports a result that its stop discards.
+    ///
     /// This waits only if the actor already has its [maximum number](Self::set_tasks_max) of tasks,
     /// until one of them ends. A task must therefore not wait for a reply from its own actor: if
     /// all tasks did that, none could end, and the log would report a deadlock.

@@ -34,9 +34,10 @@
 //!   `u=0` to `u=2` is critical, `u=3` is the default, and `u=4` to `u=7` is sheddable.
 //! - `traceparent` sets the trace, unless an outer layer has started a span.
 //!
-//! All asks that are made while the request is handled inherit these values, as do the asks of the
-//! actors that receive them. Invalid headers are ignored. [`outgoing_headers`] writes the same
-//! headers for a request to another service.
+//! All asks that are made while the request is handled inherit these values. The actors that receive
+//! them pass on all but the deadline. A request that arrives after its deadline gets a 504, and is not
+//! started. Invalid headers are ignored. [`outgoing_headers`] writes the same headers for a request
+//! to another service.
 
 #[cfg(feature = "axum")]
 mod axum;

@@ -118,7 +118,7 @@ use super::sync::atomic::{AtomicBool, AtomicPtr, AtomicU8, AtomicU64, Ordering::
 use super::sync::{Mutex, lock};
 use super::wait::WaitList;
 use block::{Block, OwnedBlock, SHORT_START};
-use position::{CLOSED, EMPTY, TO_FIRST_SLOT, WAITERS, number, position};
+use position::{CLOSED, EMPTY, PARKED, TO_FIRST_SLOT, WAITERS, number, position};
 use spares::Spares;
 
 pub(super) use consume::FifoConsumer;
@@ -223,6 +223,10 @@ impl<T> Fifo<T> {
         let head = number(self.head.load(SeqCst));
         let tail = number(position(self.tail.load(SeqCst)));
         tail.saturating_sub(head) as usize
+    }
+
+    pub(super) fn is_parked(&self) -> bool {
+        self.tail.load(SeqCst) & PARKED != 0
     }
 
     // Blocks.

@@ -6,6 +6,7 @@
 //! | `mod` | [`WorkQueue`]: the queued items and the waiting workers |
 //! | `held` | [`Work`]: an item that a worker holds, and its outcome |
 //! | `pull` | how an actor requests an item, which arrives as a message |
+//! | `attendance` | how a queue learns that a worker is a supervised task, and when that task ends |
 //! | `unread` | the limit for a worker that keeps dropping an item without accessing it |
 //!
 //! No user code runs while the state is locked. Each item is in exactly one state (queued, held by
@@ -13,6 +14,7 @@
 //! capacity, so returning it never waits. The number of items is therefore bounded by the capacity
 //! plus the items that workers hold, and the overdraft that ends a deadlock.
 
+mod attendance;
 mod held;
 mod pull;
 mod unread;
@@ -22,10 +24,7 @@ use std::{
     fmt,
     future::poll_fn,
     pin::pin,
-    sync::{
-        Arc, Mutex, Weak,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::{Arc, Mutex, Weak},
     task::{Poll, Waker, ready},
 };
 
@@ -35,13 +34,14 @@ use tokio::{
 };
 use treewarden_base::sync::MutexExt;
 
+pub use self::attendance::Attendance;
 pub use self::held::Work;
 use self::held::{Custody, Handover};
 use self::pull::{Pull, Received, WorkerId};
 use self::unread::{UnreadDrops, Worker};
 use crate::{
     actor::deadlock::{Registration, Target, Wait},
-    base::insertion_map::InsertionMap,
+    base::{insertion_map::InsertionMap, queue_status::QueueStatus},
     mailbox::OVERDRAFT_MAX,
     message::scope,
 };
@@ -135,10 +135,11 @@ struct State<T> {
     workers: InsertionMap<WorkerId, Weak<dyn Target>>,
     /// The items that each running actor may still hold, in case the watchdog abandons it.
     received: HashMap<WorkerId, Vec<Received<T>>>,
-    has_task_workers: bool,
-    /// Whether items are queued although no worker runs. The addresses of the workers share it, so
-    /// that a shutdown can report those items even if the queue has been dropped.
-    is_unattended: Arc<AtomicBool>,
+    /// The number of supervised tasks that have called `next`, and still run.
+    supervised_tasks: usize,
+    /// Whether any other code has called `next`. The queue cannot tell when such a worker ends.
+    has_unknown_workers: bool,
+    status: Arc<QueueStatus>,
     /// The number of items that have been added.
     added: u64,
     /// The value of `added` when the last workers began to drain. They take no later item, so that a
@@ -155,15 +156,27 @@ struct State<T> {
 }
 
 impl<T> State<T> {
-    /// Updates `is_unattended`, after items were queued or the workers have changed.
+    /// Updates the status, after items were queued or taken, or the workers have changed. A report
+    /// must not rely on an unknown worker, which may have ended.
     fn review_workers(&self) {
-        let has_workers = self.has_task_workers || self.workers.len() > 0;
+        let has_workers = self.supervised_tasks > 0 || self.workers.len() > 0;
         let is_unattended = !has_workers && !self.items.is_empty();
-        self.is_unattended.store(is_unattended, Ordering::Release);
+        self.status.set_unattended(is_unattended);
+    }
+
+    fn has_task_workers(&self) -> bool {
+        self.supervised_tasks > 0 || self.has_unknown_workers
     }
 
     fn is_over(&self) -> bool {
         self.is_closed && self.items.is_empty() && self.held == 0
+    }
+}
+
+impl<T> Drop for State<T> {
+    fn drop(&mut self) {
+        self.status.set_unattended(!self.items.is_empty());
+        self.status.note_drop();
     }
 }
 
@@ -244,8 +257,9 @@ impl<T: Send + 'static> WorkQueueBuilder<T> {
                     pulling: InsertionMap::default(),
                     workers: InsertionMap::default(),
                     received: HashMap::new(),
-                    has_task_workers: false,
-                    is_unattended: Arc::default(),
+                    supervised_tasks: 0,
+                    has_unknown_workers: false,
+                    status: Arc::default(),
                     added: 0,
                     drain_cutoff: None,
                     held: 0,
@@ -404,9 +418,7 @@ impl<T: Send + 'static> WorkQueue<T> {
             available.as_mut().enable();
             {
                 let mut state = inner.state.locked();
-                if !std::mem::replace(&mut state.has_task_workers, true) {
-                    state.review_workers();
-                }
+                inner.note_caller(&mut state);
                 if let Some(item) = inner.take(&mut state) {
                     return Some(Work::new(item, inner.clone(), Worker::current_task()));
                 }
@@ -477,6 +489,20 @@ impl<T: Send + 'static> Inner<T> {
         Ok(())
     }
 
+    /// Records the caller of `next` as a worker.
+    fn note_caller(self: &Arc<Self>, state: &mut State<T>) {
+        if attendance::join(self, state) {
+            return;
+        }
+        state.has_unknown_workers = true;
+
+        // In a handler, the actor's supervisor can still report the items that remain.
+        if scope::is_inside() {
+            let status = state.status.clone();
+            scope::defer(move |core| core.note_work_queue(&status));
+        }
+    }
+
     /// Reports a producer's wait to the deadlock detector, and ends the wait if that breaks a cycle.
     #[cold]
     fn poll_deadlock(
@@ -506,7 +532,7 @@ impl<T: Send + 'static> Inner<T> {
     /// Returns up to `count` workers, or none if one is a task, whose waits the detector cannot see.
     fn workers(&self, count: usize) -> Vec<Arc<dyn Target>> {
         let state = self.state.locked();
-        if state.has_task_workers {
+        if state.has_task_workers() {
             return Vec::new();
         }
         state
@@ -524,7 +550,7 @@ impl<T: Send + 'static> Inner<T> {
         if state.drain_cutoff.is_none() {
             // A worker leaves this list before its run loop releases it, so none is dropped here.
             let remains = |worker: Arc<dyn Target>| !worker.core().is_ending();
-            if state.has_task_workers
+            if state.has_task_workers()
                 || state
                     .workers
                     .values()
@@ -545,6 +571,7 @@ impl<T: Send + 'static> Inner<T> {
             self.room.add_permits(1);
         }
         state.held += 1;
+        state.review_workers();
         Some(item)
     }
 
@@ -667,6 +694,7 @@ impl<T: Send + 'static> Inner<T> {
             state.lost += 1;
         }
         self.report_lost(item);
+        attendance::note_lost_item();
 
         // The item is held until now, so that the queue does not finish before the callback.
         self.settle(|_| {});

@@ -137,7 +137,7 @@ impl<T: Send + 'static> WorkQueue<T> {
                 Arc::downgrade(&cx.cell) as _
             });
             if is_first_pull {
-                cx.cell.core.note_work_queue(&state.is_unattended);
+                cx.cell.core.note_work_queue(&state.status);
                 state.review_workers();
             }
         }
