@@ -17,6 +17,7 @@ use crate::entity::{EndReason, Entity};
 use crate::key::Key;
 use crate::kind::Kind;
 use crate::light::{Driver, Light};
+use crate::restarter::Phase;
 use crate::running::Running;
 
 /// An [`Entity`] that runs an [`Actor`]. See [`Kind::of_actors`].
@@ -212,10 +213,16 @@ impl<K: Key, A: Actor> Entity for WholeActor<K, A> {
             return false;
         };
         // A forwarded message may yet set a timer, be stashed or crash the actor, none of which a
-        // stopping actor survives. The mailbox is checked first, because a message leaves it before
-        // its handler starts. Of the timers of a persistent actor, only the durable ones keep it
+        // stopping actor survives. Only the run loop knows that no handler is about to start, so its
+        // verdict is read first. Of the timers of a persistent actor, only the durable ones keep it
         // active, through `is_busy`.
-        running.host.queue_depth() > 0
+        let has_exited = || {
+            matches!(
+                *running.restarter.phase.borrow(),
+                Phase::Dormant | Phase::Over(_)
+            )
+        };
+        !(running.host.is_parked() || has_exited())
             || running.activity.is_busy()
             || self.recipe.driver.is_none() && running.host.has_timers()
     }
