@@ -381,11 +381,17 @@ async fn tasks_that_all_ask_their_own_actor_are_reported_once() {
     let talker = scene.talker_with("a", Mailbox::bounded(100));
     talker.tell(Msg::AskMyself(65)).await.unwrap();
 
+    tokio::time::sleep(30 * SECOND).await;
+    assert!(scene.system.snapshot().find("/a/deadlock").is_some());
+
+    // One ask times out, which frees the slot that the handler waits for.
+    let asked = timeout(60 * SECOND, talker.ask(Msg::Count)).await;
+    assert!(matches!(asked, Ok(Ok(_))), "{asked:?}");
+
     tokio::time::sleep(600 * SECOND).await;
     let lines = lines(&log);
     assert_eq!(lines.len(), 1, "{lines:#?}");
     assert!(lines[0].contains("a task of /a asks /a"), "{lines:#?}");
-    assert!(scene.system.snapshot().find("/a/deadlock").is_some());
 }
 
 #[tokio::test(start_paused = true)]
