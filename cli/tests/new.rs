@@ -62,11 +62,15 @@ fn durable_service_uses_app_and_has_its_own_name() {
     for (file, setting) in [
         ("Dockerfile", "\nENV MALLOC_ARENA_MAX=2\n"),
         ("my-shop.service", "\nEnvironment=MALLOC_ARENA_MAX=2\n"),
-        ("compose.yaml", "FAST_FAILOVER: \"true\""),
-        ("kubernetes-postgres.yaml", "FAST_FAILOVER, value: \"true\""),
     ] {
         let text = fs::read_to_string(shop.join(file)).unwrap();
         assert!(text.contains(setting), "{text}");
+    }
+
+    // With this setting, the outside effects of two handlers of one entity can overlap.
+    for file in ["compose.yaml", "kubernetes-postgres.yaml"] {
+        let text = fs::read_to_string(shop.join(file)).unwrap();
+        assert!(!text.contains("FAST_FAILOVER"), "{text}");
     }
 
     let refused = new(scratch.path(), &[&"s".repeat(49), "--durable"]);

@@ -14,8 +14,6 @@ services:
     environment:
       TREEWARDEN__DATABASE_URL: postgres://app@database/app?sslmode=disable
       TREEWARDEN__CLUSTER: postgres
-      # The other replicas take over from a crashed one within a second instead of about three.
-      TREEWARDEN__FAST_FAILOVER: "true"
       PGPASSWORD: ${POSTGRES_PASSWORD:?set a password for the database}
     ports: ["127.0.0.1::8080"]
     read_only: true

@@ -70,8 +70,6 @@ spec:
               valueFrom:
                 secretKeyRef: {name: __dnsname__-database, key: url}
             - {name: TREEWARDEN__CLUSTER, value: postgres}
-            # The other replicas take over from a crashed one within a second instead of about three.
-            - {name: TREEWARDEN__FAST_FAILOVER, value: "true"}
             - name: TREEWARDEN__CLUSTER_ADVERTISE
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
