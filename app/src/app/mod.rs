@@ -28,7 +28,7 @@ use crate::features::admin::{self, Admin};
 use crate::features::read_models::ReadModels;
 use crate::features::{bulk, subscriptions};
 use crate::host::{Blueprint, blueprint};
-use crate::protocol::{Decoders, KnownTypes, recode};
+use crate::protocol::{Decoders, KnownTypes, recode_whole};
 use crate::supervision::{self, Supervision, protection};
 use crate::tables::record_aborts;
 
@@ -133,7 +133,7 @@ impl App {
         let blueprint =
             blueprint::<E>(shared.clone(), options.has_command_history).guarded(shared.clone());
         self.add_entities(blueprint, states_of::<E>(), options)?;
-        self.decoders.0.insert(E::NAME, recode::<E::Command>);
+        self.decoders.0.insert(E::NAME, recode_whole::<E::Command>);
         Ok(Entities::new(shared))
     }
 

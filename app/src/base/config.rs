@@ -410,7 +410,7 @@ impl AppConfig {
     }
 
     /// Sets how long an [idempotency key](crate::Call::idempotency_key) is kept after its first
-    /// use. The default is 24 hours. A key of work that the app retries is kept until that work
+    /// use. The default is 24 hours. For work that the app retries, a key is kept until that work
     /// has ended.
     pub fn idempotency_retention(mut self, retention: Duration) -> Self {
         self.settings.idempotency_retention = retention;

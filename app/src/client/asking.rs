@@ -15,9 +15,10 @@ use super::retrying::{Retries, with_retries};
 use crate::base::{CallError, Range, deadline};
 use crate::node::Shared;
 use crate::protocol::{
-    CallAttempt, CallId, DELETE, Origin, Request, Response, Trace, encode_headers, key_window,
+    CallAttempt, CallId, DELETE, Origin, Request, Response, Retrier, Trace, encode_headers,
+    key_window,
 };
-use crate::supervision::{EntityType, RETRIER, Supervision, is_in_handler};
+use crate::supervision::{EntityType, Supervision, current_retrier, is_in_handler};
 
 /// An entity sheds a request this soon after its start, or before its deadline. A refusal in
 /// between means that the route to its owner was blocked, and a retry may find another owner.
@@ -50,6 +51,8 @@ pub(crate) struct CallOptions {
     /// The operator who makes a call with an idempotency key.
     pub(crate) operator: Option<Box<str>>,
     pub(crate) repeatable: Repeatable,
+    /// The work that has created the handle. It counts if the calling task belongs to no work.
+    pub(crate) retrier: Option<Retrier>,
 }
 
 impl CallOptions {
@@ -138,6 +141,7 @@ pub(crate) fn call<'a>(
             failover: &|| shared.agreement.failover(Range::of(key)),
             is_stopping: &|| supervision.stopping.has_begun(),
         };
+        let retrier = current_retrier().or(options.retrier);
         let mut result = match (&admitted, options.idempotency_key) {
             (Err(error), _) => Err((*error).into()),
             (Ok(_), Some(idempotency_key)) => {
@@ -148,8 +152,6 @@ pub(crate) fn call<'a>(
                 } else {
                     key_window(&idempotency_key, shared.idempotency_retention, now_ms())
                 };
-
-                let retrier = RETRIER.try_with(|retrier| *retrier).ok().flatten();
 
                 // The key makes every attempt safe, so it does not matter whether an earlier one is
                 // in doubt.
@@ -170,16 +172,20 @@ pub(crate) fn call<'a>(
                     supervision.call_ids.issue(),
                     options.repeatable,
                     deadline_ms,
+                    retrier,
                     send,
                 )
                 .await
             }
 
-            // The caller cannot outlive the owner, so this is a single attempt without an origin.
-            (Ok(_), None) => match send(None).await {
-                Ok(response) => response.map_err(CallError::from),
-                Err(error) => Err(error.into()),
-            },
+            // The caller cannot outlive the owner, so this is a single attempt.
+            (Ok(_), None) => {
+                let origin = retrier.map(CallAttempt::single).map(Origin::Attempt);
+                match send(origin).await {
+                    Ok(response) => response.map_err(CallError::from),
+                    Err(error) => Err(error.into()),
+                }
+            }
         };
 
         // The reply may come from the memory of a process that another one has replaced.
@@ -230,6 +236,7 @@ async fn call_with_id<F: Future<Output = Result<Response, AskError>>>(
     id: CallId,
     repeatable: Repeatable,
     deadline_ms: Option<u64>,
+    retrier: Option<Retrier>,
     send: impl Fn(Option<Origin>) -> F,
 ) -> Result<Bytes, CallError> {
     let is_single = repeatable == Repeatable::No;
@@ -244,6 +251,7 @@ async fn call_with_id<F: Future<Output = Result<Response, AskError>>>(
             supersedes: is_in_doubt && repeatable == Repeatable::Yes,
             is_single,
             deadline_ms,
+            retrier,
         })))
     };
     with_retries(retries, safeguard, attempt).await

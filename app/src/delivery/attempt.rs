@@ -206,7 +206,7 @@ impl Attempt {
             range: holds.range,
             work: RetriedWork::OutsideCall(key as u64),
         };
-        let mut call = call(slot);
+        let mut call = RETRIER.sync_scope(Some(retrier), || call(slot));
         let call = poll_fn(move |cx| RETRIER.sync_scope(Some(retrier), || call.as_mut().poll(cx)));
         let call = AssertUnwindSafe(context.scope(call).instrument(span.clone()));
         let attempted = tokio::select! {

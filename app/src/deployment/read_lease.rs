@@ -20,6 +20,9 @@ use treewarden_runtime::AskError;
 const LEASE: Duration = Duration::from_secs(1);
 /// The lease of the previous process, with a margin for the rate of its clock.
 pub(super) const TAKEOVER_WAIT: Duration = Duration::from_millis(1100);
+/// A successor counts as gone after this many checks without a sign of life, or about 30 seconds.
+/// An outage of the database silences it too, so the time itself does not count.
+const SILENT_CHECKS_MAX: u32 = 60;
 
 #[derive(Default)]
 pub(super) struct ReadLease(watch::Sender<Standing>);
@@ -28,6 +31,7 @@ pub(super) struct ReadLease(watch::Sender<Standing>);
 struct Standing {
     ends: Option<Instant>,
     has_successor: bool,
+    is_successor_gone: bool,
 }
 
 impl Standing {
@@ -43,6 +47,7 @@ impl ReadLease {
         let before = self.0.send_replace(Standing {
             ends: checked_at.map(|at| at + LEASE),
             has_successor: status.has_successor,
+            is_successor_gone: status.silent_checks >= SILENT_CHECKS_MAX,
         });
         if status.has_successor && !before.has_successor {
             tracing::warn!(
@@ -50,6 +55,13 @@ impl ReadLease {
                 "another process has opened this app's store; this one no longer replies"
             );
         }
+    }
+
+    /// Waits until the process that has replaced this one no longer runs.
+    pub(super) async fn until_successor_is_gone(&self) {
+        let mut standing = self.0.subscribe();
+        // `self` holds the sender.
+        let _ = standing.wait_for(|it| it.is_successor_gone).await;
     }
 
     /// Implements [`Agreement::confirm_reply`](crate::node::Agreement::confirm_reply).

@@ -1,7 +1,8 @@
 //! One process with one store for all ranges, in a directory or in PostgreSQL.
 //!
 //! A store that fails is opened again, and the process is unready in the meantime. A store that
-//! another process has taken over is not, because the two would fence each other forever.
+//! another process has taken over is not, because the two would fence each other forever. If
+//! that process is gone, this one exits, so that its service manager can start it again.
 
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -25,7 +26,7 @@ use treewarden_supervisor::{Child, Shutdown, Supervisor, TaskContext};
 use super::alone::Alone;
 use super::database::Database;
 use super::database_monitor::{self, DatabaseMonitor};
-use super::read_lease::TAKEOVER_WAIT;
+use super::read_lease::{ReadLease, TAKEOVER_WAIT};
 use super::{Work, entity_types};
 use crate::base::data_dir::{self, DataDir, Mode};
 use crate::base::{AppConfig, AppError, Formats, Ranges, backups, range_count};
@@ -52,6 +53,8 @@ pub(crate) struct Single {
 struct SingleStore {
     dir: DataDir,
     database: Option<Database>,
+    /// `None` in a directory, which refuses a second process.
+    lease: Option<Arc<ReadLease>>,
     index_cache: IndexCache,
     formats: Formats,
     types: OnceLock<KnownTypes>,
@@ -90,6 +93,7 @@ impl Single {
         let store = Arc::new(SingleStore {
             dir,
             database,
+            lease: database_monitor.as_ref().map(|it| it.lease.clone()),
             index_cache: config.index_cache(),
             formats: config.formats.clone(),
             types: OnceLock::new(),
@@ -113,10 +117,8 @@ impl Single {
     }
 
     pub(super) fn agreement(&self) -> Alone {
-        let monitor = self.database_monitor.as_ref();
-        Alone {
-            lease: monitor.map(|monitor| monitor.lease.clone()),
-        }
+        let lease = self.store.lease.clone();
+        Alone { lease }
     }
 
     pub(super) fn declared_types(&self) -> &OnceLock<KnownTypes> {
@@ -378,6 +380,12 @@ impl SingleStore {
                 }
                 () = self.until_failed(&store) => {}
                 () = store.revoked() => {}
+                () = self.until_successor_is_gone() => {
+                    self.open.send_replace(None);
+                    // The store is fenced, so closing it can fail.
+                    drop(store.close().await);
+                    return Err(self.taken_over());
+                }
             }
 
             // The failed store is withdrawn first, so that callers wait for its successor.
@@ -405,6 +413,13 @@ impl SingleStore {
 
             // This tells the remaining users of the failed store to move to the new one.
             std::mem::replace(&mut store, reopened).supersede();
+        }
+    }
+
+    async fn until_successor_is_gone(&self) {
+        match &self.lease {
+            Some(lease) => lease.until_successor_is_gone().await,
+            None => std::future::pending().await,
         }
     }
 

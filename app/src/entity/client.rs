@@ -17,22 +17,34 @@ use super::{DurableEntity, StoredCall};
 use crate::base::CallError;
 use crate::client::{CallOptions, Repeatable, call};
 use crate::node::Shared;
-use crate::protocol::{DELETE, IdempotencyKey, WriteToken, encode_command};
+use crate::protocol::{DELETE, IdempotencyKey, Retrier, WriteToken, encode_command};
+use crate::supervision::current_retrier;
 
 /// The durable entities of one type, wherever they run: one actor with a stored state for each key.
 /// Clones are cheap.
 #[doc(alias = "GrainFactory", alias = "ShardRegion")]
 pub struct Entities<E> {
     shared: Arc<Shared>,
+    /// The work in which this handle was created or cloned. A spawned task gets it only from here.
+    retrier: Option<Retrier>,
     entity: PhantomData<fn() -> E>,
 }
 
 impl<E: DurableEntity> Entities<E> {
     pub(crate) fn new(shared: Arc<Shared>) -> Self {
+        Self::of_retrier(shared, None)
+    }
+
+    pub(crate) fn of_retrier(shared: Arc<Shared>, retrier: Option<Retrier>) -> Self {
         Self {
             shared,
+            retrier: current_retrier().or(retrier),
             entity: PhantomData,
         }
+    }
+
+    fn reference(&self, key: String) -> EntityRef<E> {
+        EntityRef::of_retrier(self.shared.clone(), key, self.retrier)
     }
 
     /// Returns the client of the entity with this key. Every key has an entity, which starts as the
@@ -51,7 +63,7 @@ impl<E: DurableEntity> Entities<E> {
     #[doc(alias = "GetGrain", alias = "entityRefFor", alias = "object_client")]
     #[doc(alias = "get_workflow_handle")]
     pub fn of(&self, key: impl IntoKey<E::Key>) -> E::Client {
-        EntityRef::new(self.shared.clone(), key.into_text()).into()
+        self.reference(key.into_text()).into()
     }
 
     /// Prepares a call that [deletes](crate::Context::delete) an entity without running a handler.
@@ -71,7 +83,7 @@ impl<E: DurableEntity> Entities<E> {
     /// ```
     pub fn delete(&self, key: impl IntoKey<E::Key>) -> Call<E, ()> {
         Call {
-            to: EntityRef::new(self.shared.clone(), key.into_text()),
+            to: self.reference(key.into_text()),
             command: Ok(DELETE),
             is_known: true,
             options: CallOptions::new(Repeatable::Yes),
@@ -113,16 +125,25 @@ impl IntoKey<String> for &str {
 pub struct EntityRef<E> {
     shared: Arc<Shared>,
     key: String,
+    /// See [`Entities::retrier`].
+    retrier: Option<Retrier>,
     entity: PhantomData<fn() -> E>,
+}
+
+impl<E> EntityRef<E> {
+    fn of_retrier(shared: Arc<Shared>, key: String, retrier: Option<Retrier>) -> Self {
+        Self {
+            shared,
+            key,
+            retrier: current_retrier().or(retrier),
+            entity: PhantomData,
+        }
+    }
 }
 
 impl<E: DurableEntity> EntityRef<E> {
     pub(crate) fn new(shared: Arc<Shared>, key: String) -> Self {
-        Self {
-            shared,
-            key,
-            entity: PhantomData,
-        }
+        Self::of_retrier(shared, key, None)
     }
 
     /// Returns the text of the entity's key.
@@ -296,9 +317,18 @@ impl<E: DurableEntity, R: DeserializeOwned + 'static> IntoFuture for Call<E, R> 
 
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
-            let EntityRef { shared, key, .. } = self.to;
+            let EntityRef {
+                shared,
+                key,
+                retrier,
+                ..
+            } = self.to;
+            let options = CallOptions {
+                retrier,
+                ..self.options
+            };
             let command = self.command?;
-            let calling = call(&shared, E::NAME, &key, command, self.options);
+            let calling = call(&shared, E::NAME, &key, command, options);
             let stopped = || Err(treewarden_runtime::AskError::Disconnected.into());
             let reply = shared.home.run(calling, stopped).await?;
             cbor::decode(&reply).or_else(|error| {
@@ -322,6 +352,7 @@ impl<E> Clone for Entities<E> {
     fn clone(&self) -> Self {
         Self {
             shared: self.shared.clone(),
+            retrier: current_retrier().or(self.retrier),
             entity: PhantomData,
         }
     }
@@ -329,11 +360,7 @@ impl<E> Clone for Entities<E> {
 
 impl<E> Clone for EntityRef<E> {
     fn clone(&self) -> Self {
-        Self {
-            shared: self.shared.clone(),
-            key: self.key.clone(),
-            entity: PhantomData,
-        }
+        Self::of_retrier(self.shared.clone(), self.key.clone(), self.retrier)
     }
 }
 

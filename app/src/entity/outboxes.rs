@@ -126,13 +126,14 @@ impl Outboxes {
     }
 }
 
-/// A message that cannot be decoded is retried, because its range may have moved to a node that has
-/// not been upgraded yet.
+/// A message that cannot be decoded whole is retried, because its range may have moved to a node that
+/// has not been upgraded yet.
 fn check<T: Stored>(queued: &[u8]) -> Result<(), NotDelivered> {
     let record = envelope(queued).map_err(NotDelivered::permanent)?;
     let name = record.name;
     let version = record.version;
-    let decoded = T::decode(name, version, record.payload).map(drop);
+    let decoded = T::decode_keeping(name, version, record.payload);
+    let decoded = decoded.and_then(|(_, unknown)| unknown.map_or(Ok(()), |it| it.check_empty()));
     decoded.map_err(|error| {
         NotDelivered::transient(format!(
             "failed to decode {name:?} version {version}: {error}"

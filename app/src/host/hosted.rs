@@ -22,8 +22,8 @@ use crate::entity::{Context, DurableEntity, Identity};
 use crate::node::Shared;
 use crate::protocol::command_history::HistoryEntry;
 use crate::protocol::{
-    Causes, DELETE, NO_REPLY, Names, Origin, Record, Refusal, Request, ReturnAddress, Trace,
-    recode, split_activity,
+    Causes, DELETE, NO_REPLY, Names, Origin, Record, Refusal, Request, Retrier, ReturnAddress,
+    Trace, recode, split_activity,
 };
 use crate::supervision::{Command, Running, Source};
 use crate::tables::publish;
@@ -67,7 +67,13 @@ fn decode<E: DurableEntity>(
     if *command == DELETE {
         return Ok((None, Names::new()));
     }
-    let decoded = cbor::decode_checked::<E::Command>(command, E::NAME, &[]);
+
+    // A message or a timer can wait for a release that knows all its fields. A call cannot, and a
+    // refusal would fail it during each rolling deploy that adds a field.
+    let decoded: Result<E::Command, _> = match Source::of(origin) {
+        Source::Call => cbor::decode_checked(command, E::NAME, &[]),
+        Source::Message | Source::Timer => cbor::internal::decode_whole(command, E::NAME),
+    };
     let decoded = decoded.map_err(|error| undecodable(E::NAME, &error))?;
     let names = match origin {
         Some(Origin::Call { .. }) => cbor::internal::names(&decoded),
@@ -86,6 +92,7 @@ async fn dispatch<E: DurableEntity>(
     decoded: Option<E::Command>,
     encoded: &Bytes,
     origin: Option<&Origin>,
+    retrier: Option<Retrier>,
     cx: &mut Context<E>,
 ) -> Result<Option<Trace>, Refusal> {
     let command = Command {
@@ -115,7 +122,7 @@ async fn dispatch<E: DurableEntity>(
 
         // The start is refused if the app is stopping. The run ends with a refusal if the handler
         // fails or is cancelled.
-        Running::start(&entity.shared, command, origin, handler)?.await?;
+        Running::start(&entity.shared, command, retrier, handler)?.await?;
     }
 
     // `Draft::finish` rolls back everything else. The events are typed, so they are not in the
@@ -158,7 +165,7 @@ impl<E: DurableEntity> Hosted<E> {
         let headers = caller
             .as_ref()
             .map_or(&request.headers, |(_, headers)| headers);
-        let mut origin = read_origin(E::NAME, headers)?;
+        let (mut origin, retrier) = read_origin(entity, headers)?;
 
         // Deduplication comes first: a request that has taken effect must get its stored reply,
         // even if a later check would now refuse it.
@@ -173,6 +180,10 @@ impl<E: DurableEntity> Hosted<E> {
             match admitting.await? {
                 Admission::New => {}
                 Admission::Repeated(reply) => return Ok(reply),
+                Admission::Copied(reply, writes) => {
+                    write(writes, effects);
+                    return Ok(reply);
+                }
                 // No handler runs for such a request, for example the report of an activity. It
                 // gets an entry in the history only if an operator has ended the activity.
                 Admission::Recorded(writes) => {
@@ -243,6 +254,7 @@ impl<E: DurableEntity> Hosted<E> {
             decoded,
             to_run,
             origin.as_ref(),
+            retrier,
             &mut cx,
         );
         let handled = handling.await;

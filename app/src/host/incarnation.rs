@@ -18,7 +18,7 @@ use crate::node::AnyEntity;
 use crate::protocol::command_history::HistoryEntry;
 use crate::protocol::{
     ActivityStage, ActivityTimer, Answer, Answered, Causes, DELETE, Lineage, Origin, Part, Recode,
-    Refusal, ReturnAddress, decode_origin, identity,
+    Refusal, Retrier, ReturnAddress, decode_origin, identity,
 };
 use crate::supervision::{Supervision, UNREADABLE_FOR};
 use crate::transaction::{Admission, Concluded, Effect, Handled, Recorder, Writes};
@@ -49,14 +49,22 @@ pub(super) fn undecodable(entity_type: &str, error: &CodecError) -> Refusal {
     ))
 }
 
-/// Returns the origin of a request, or refuses a call whose deadline has passed.
-pub(super) fn read_origin(entity_type: &str, headers: &[u8]) -> Result<Option<Origin>, Refusal> {
-    let mut origin = decode_origin(headers).map_err(|error| undecodable(entity_type, &error))?;
+/// Returns the origin of a request and the work that may repeat it, or refuses a call whose deadline
+/// has passed.
+pub(super) fn read_origin(
+    entity: &dyn AnyEntity,
+    headers: &[u8],
+) -> Result<(Option<Origin>, Option<Retrier>), Refusal> {
+    let decoded = decode_origin(headers);
+    let mut origin = decoded.map_err(|error| undecodable(entity.entity_type(), &error))?;
     let deadline_ms = origin.as_mut().and_then(Origin::take_deadline_ms);
     if deadline_ms.is_some_and(|deadline_ms| deadline_ms < now_ms()) {
         return Err(Refusal::late());
     }
-    Ok(origin.filter(|origin| !matches!(origin, Origin::Attempt(attempt) if attempt.is_single)))
+
+    let retrier = (origin.as_ref()).and_then(|origin| Retrier::of_command(origin, entity.key()));
+    origin.take_if(|origin| matches!(origin, Origin::Attempt(attempt) if attempt.is_single));
+    Ok((origin, retrier))
 }
 
 /// Refuses a command for an entity whose key does not parse.
@@ -120,7 +128,7 @@ impl Incarnation {
             let admission = admitting
                 .await
                 .map_err(|refusal| abort(recorder, refusal))?;
-            if let Admission::Recorded(_) = admission {
+            if let Admission::Recorded(_) | Admission::Copied(..) = admission {
                 shared.write_gate.check(entity.key())?;
             }
             Ok(admission)

@@ -4,6 +4,8 @@
 
 use bytes::Bytes;
 
+use super::Retrier;
+
 /// The journal of a range with the replies to its recent calls.
 pub(crate) const CALLS: &str = "calls";
 /// The event with an ID, followed by the reply. The reply is left out if it is too large.
@@ -14,6 +16,8 @@ pub(crate) const CALLS_EXPIRED: &str = "calls-expired";
 /// The headers of a call with 17 bytes in place of its idempotency key. They start like
 /// those of any other call, but are not valid CBOR for an [`Origin`](super::Origin).
 const HEADERS: &[u8] = b"\xa1\x66origin\xa1\x64Call\x51";
+/// A deadline that never passes.
+const NEVER: u64 = u64::MAX;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct CallId {
@@ -49,14 +53,36 @@ pub(crate) struct CallAttempt {
     pub(crate) is_single: bool,
     /// The deadline on the caller's wall clock.
     pub(crate) deadline_ms: Option<u64>,
+    /// The work that makes the call, and may repeat it.
+    pub(crate) retrier: Option<Retrier>,
 }
 
 impl CallAttempt {
+    /// Returns a call that only names its retrier. It is sent once, so its ID has no meaning.
+    pub(crate) fn single(retrier: Retrier) -> Self {
+        Self {
+            id: CallId {
+                caller: 0,
+                number: 0,
+            },
+            supersedes: false,
+            is_single: true,
+            deadline_ms: None,
+            retrier: Some(retrier),
+        }
+    }
+
     pub(crate) fn headers(self) -> Bytes {
         let flags = [self.supersedes.into(), self.is_single.into()];
-        let deadline = self.deadline_ms.map(u64::to_be_bytes);
+        let retrier = self.retrier.map(Retrier::to_bytes);
+        // The retrier follows the deadline, so it needs one.
+        let deadline = self
+            .deadline_ms
+            .or(retrier.map(|_| NEVER))
+            .map(u64::to_be_bytes);
+        let retrier = retrier.as_slice().as_flattened();
         let deadline = deadline.as_slice().as_flattened();
-        [HEADERS, &self.id.to_bytes(), &flags, deadline]
+        [HEADERS, &self.id.to_bytes(), &flags, deadline, retrier]
             .concat()
             .into()
     }
@@ -64,11 +90,13 @@ impl CallAttempt {
     pub(crate) fn of_headers(headers: &[u8]) -> Option<Self> {
         let (id, rest) = CallId::split(headers.strip_prefix(HEADERS)?)?;
         let (&[supersedes, is_single], rest) = rest.split_first_chunk()?;
+        let deadline_ms = rest.first_chunk().copied().map(u64::from_be_bytes);
         Some(Self {
             id,
             supersedes: supersedes != 0,
             is_single: is_single != 0,
-            deadline_ms: rest.first_chunk().copied().map(u64::from_be_bytes),
+            deadline_ms: deadline_ms.filter(|&deadline_ms| deadline_ms != NEVER),
+            retrier: rest.get(8..).and_then(Retrier::of_bytes),
         })
     }
 }

@@ -13,6 +13,7 @@ pub(crate) const WITHDRAW: &str = "deliveries/withdraw";
 pub(crate) const VERDICT: &str = "deliveries/verdict";
 pub(crate) const REPLIES: &str = "deliveries/replies";
 pub(crate) const RETRIED: &str = "deliveries/retried";
+pub(crate) const OUTSIDE_CALLS: &str = "deliveries/outside-calls";
 pub(crate) const RENEW: &str = "activities/renew";
 pub(crate) const IS_PENDING: &str = "activities/pending";
 pub(crate) const SLOTS: &str = "activities/slots";

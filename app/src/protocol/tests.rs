@@ -66,6 +66,7 @@ fn call_with_an_id_keeps_its_fixed_layout() {
         supersedes,
         is_single: true,
         deadline_ms: Some(1 << 40),
+        retrier: None,
     };
     let request = Request {
         command: DELETE,

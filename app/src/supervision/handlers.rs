@@ -27,6 +27,11 @@ tokio::task_local! {
     pub(crate) static RETRIER: Option<Retrier>;
 }
 
+/// Returns the work that may repeat the code that is running.
+pub(crate) fn current_retrier() -> Option<Retrier> {
+    RETRIER.try_with(|retrier| *retrier).ok().flatten()
+}
+
 /// What has sent a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
@@ -195,7 +200,7 @@ impl<'a> Running<'a> {
     pub(crate) fn start(
         shared: &'a Shared,
         command: Command,
-        origin: Option<&Origin>,
+        retrier: Option<Retrier>,
         handler: Handler<'a>,
     ) -> Result<Self, Refusal> {
         let supervision = shared.get::<Supervision>();
@@ -207,7 +212,6 @@ impl<'a> Running<'a> {
         let entity_type = &supervision.types[name];
         let since = Instant::now();
         let (span, traced) = span(name, &command);
-        let retrier = origin.and_then(|origin| Retrier::of_command(origin, command.entity.key()));
 
         // An entity runs one handler at a time, so its address identifies the entry.
         let handlers = &entity_type.handlers;

@@ -26,7 +26,7 @@ use treewarden_runtime::{HandlerBudget, System};
 use self::admission::Admission;
 pub(crate) use self::calls::{CallIds, Calls};
 use self::handlers::Handlers;
-pub(crate) use self::handlers::{Command, RETRIER, Running, Source};
+pub(crate) use self::handlers::{Command, RETRIER, Running, Source, current_retrier};
 pub(crate) use self::monitor::hung_after;
 use self::stopping::Stopping;
 pub(crate) use self::stopping::is_in_handler;

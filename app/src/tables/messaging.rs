@@ -11,6 +11,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_persistence::Store;
 use treewarden_persistence::outbox::plumbing::{Rules, is_same_opening};
 
+use super::keys::renewal::OutsideCalls;
 use super::{Drain, EVICTIONS_MAX, Quarantine, RangeState, Schedules, holds};
 use crate::base::{Formats, Range, Settings};
 use crate::node::Shared;
@@ -32,6 +33,7 @@ pub(crate) struct Messaging {
     pub(crate) keys: Arc<AtomicUsize>,
     pub(crate) keys_max: usize,
     pub(crate) retention: Duration,
+    pub(super) outside_calls: OutsideCalls,
     /// When each range last failed to list its replies for a request that times out.
     pub(crate) silent_at: Mutex<Vec<Option<Instant>>>,
     /// The time to which a simulation is about to skip.
@@ -78,6 +80,7 @@ impl Messaging {
             keys: Arc::default(),
             keys_max: settings.idempotency_keys_max,
             retention: settings.idempotency_retention,
+            outside_calls: OutsideCalls::default(),
             silent_at: Mutex::new(Range::all().map(|_| None).collect()),
             #[cfg(feature = "testkit")]
             skipping_to: Mutex::new(Instant::now()),

@@ -21,8 +21,8 @@ use super::{Effect, Handled, Writes, admit_effects};
 use crate::base::Range;
 use crate::protocol::{
     CALLED, COMPACT, CallAttempt, CallId, Envelope, LEVEL_3, Message, NO_REPLY, Note, Origin,
-    PAYLOAD_BYTES_MAX, QueueKind, Received, Recode, Record, Refusal, Replied, Sender, Sent, Timer,
-    fingerprint, flow, is_repeated, name_of, outline, put_sized,
+    PAYLOAD_BYTES_MAX, QueueKind, Received, Recode, Record, Refusal, Replied, Retrier, Sender,
+    Sent, Timer, fingerprint, flow, is_repeated, name_of, outline, put_sized,
 };
 use crate::tables::{Followed, Messaging, RangeState, Receiving, Row, Table};
 
@@ -30,6 +30,8 @@ pub(crate) enum Admission {
     New,
     /// The request has already taken effect with this reply, or must no longer take effect.
     Repeated(Bytes),
+    /// Like `Repeated`, and these records keep the reply for the work that has sent the request.
+    Copied(Bytes, Writes),
     /// The request has these records as its only effect, and no handler runs.
     Recorded(Writes),
 }
@@ -109,9 +111,9 @@ impl Recorder {
         }
 
         let is_new = match origin {
-            Origin::Call { key, .. } => {
+            Origin::Call { key, retrier, .. } => {
                 return self
-                    .admit_call(messaging, entity, key, command, recode)
+                    .admit_call(messaging, entity, key, *retrier, command, recode)
                     .await;
             }
             Origin::Attempt(attempt) => return self.admit_attempt(attempt.id).await,
@@ -203,31 +205,30 @@ impl Recorder {
         messaging: &Messaging,
         entity: &str,
         key: &str,
+        retrier: Option<Retrier>,
         command: &[u8],
         recode: Recode,
     ) -> Result<Admission, Refusal> {
         // The index must be open before the table reads anything, because it sets where the table
         // starts.
         self.state.key_index.open().await.map_err(unavailable)?;
-        let keys = &self.state.keys;
-        load(keys, &mut self.has_keys).await?;
-        let mut first = keys.view(self.writer, |_, marks| {
-            marks.filter(|replied| replied.key == key).last().cloned()
-        });
+        load(&self.state.keys, &mut self.has_keys).await?;
 
-        // Only the marks have the keys that are not durable yet. Older keys are in the index.
+        // The retrier's own copy comes first, because the key itself may have expired.
+        let mut first = None;
+        if let Some(retrier) = retrier
+            && let Some(copy) = self.find_key(entity, &retrier.copy_of(key)).await?
+        {
+            let key = key.into();
+            first = Some(Replied { key, ..copy });
+        }
         if first.is_none() {
-            first = self
-                .state
-                .key_index
-                .find(entity, key)
-                .await
-                .map_err(unavailable)?;
+            first = self.find_key(entity, key).await?;
         }
 
         match first {
             Some(first) => match is_repeated(&first, command, recode) {
-                Ok(true) => Ok(Admission::Repeated(first.reply)),
+                Ok(true) => Ok(self.repeat(first, retrier)),
                 Ok(false) => Err(Refusal::key_reused()),
                 Err(error) => Err(Refusal::unknown_command(format!(
                     "failed to decode a command with a known idempotency key: {error}"
@@ -241,6 +242,36 @@ impl Recorder {
             }
             None => Ok(Admission::New),
         }
+    }
+
+    async fn find_key(&self, entity: &str, key: &str) -> Result<Option<Replied>, Refusal> {
+        // Only the marks have the keys that are not durable yet. Older keys are in the index.
+        let marked = self.state.keys.view(self.writer, |_, marks| {
+            marks.filter(|replied| replied.key == key).last().cloned()
+        });
+        if marked.is_some() {
+            return Ok(marked);
+        }
+        let found = self.state.key_index.find(entity, key).await;
+        found.map_err(unavailable)
+    }
+
+    /// Returns the first reply. If another caller has used the key first, the key does not live as
+    /// long as `retrier`. That work then gets a copy, which no other caller finds.
+    fn repeat(&self, first: Replied, retrier: Option<Retrier>) -> Admission {
+        let Some(other) = retrier.filter(|_| retrier != first.retrier) else {
+            return Admission::Repeated(first.reply);
+        };
+        let reply = first.reply.clone();
+        let copy = Replied {
+            key: other.copy_of(&first.key),
+            retrier,
+            ..first
+        };
+        let record = copy.encode();
+        let mut writes = Writes::default();
+        writes.add(&self.state.keys, self.writer, copy, Replied::NAME, record);
+        Admission::Copied(reply, writes)
     }
 
     /// Returns whether the service has format level 3, and then marks the range with these writes.

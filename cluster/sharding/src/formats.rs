@@ -4,11 +4,15 @@
 //! session without a layout that it can decode, so the same write keeps its nodes from taking ranges
 //! if they do not know the level.
 
+use std::collections::BTreeSet;
+
 use tokio::sync::watch;
 use treewarden_runtime::Failure;
+use treewarden_runtime::wire::codec::take_from_bytes;
 
 use crate::Sharding;
 use crate::authority::{AuthorityError, StoredKey};
+use crate::stores::Layout;
 
 /// The prefixes of the levels 2 and 3. No layout starts like one, because the number is too long.
 /// The prefix of level 3 starts with that of level 2.
@@ -59,6 +63,20 @@ impl Sharding {
             None if assignment.read().await?.is_some() => Ok(read().await?.or(Some(1))),
             found => Ok(found),
         }
+    }
+
+    /// Returns the entity types of all nodes that have taken part in this sharding. For a new
+    /// sharding, returns those in the backup that it will restore.
+    pub async fn earlier_kinds(&self) -> Result<BTreeSet<String>, Failure> {
+        let mut kinds = BTreeSet::new();
+        if let Some(stored) = self.stored_keys()?.1.read().await? {
+            let (layout, _) = take_from_bytes::<Layout>(split(&stored.value).1)?;
+            kinds = layout.into_kinds();
+        }
+        if kinds.is_empty() {
+            kinds = self.shared.catalog.kinds_to_restore().await;
+        }
+        Ok(kinds)
     }
 
     /// Selects the formats of a new sharding, unless another node has been faster.

@@ -126,6 +126,7 @@ impl Sharding {
         E::Msg: RemoteMessage,
     {
         let sharded = ShardedKind::new(self.shared.state.clone(), stores.clone());
+        let can_have_timers = kind.can_have_durable_timers();
         let (entities, child) = kind.child_with(Arc::new(Router::new(&sharded)));
         sharded.attach(&entities);
         let state = &self.shared.state;
@@ -137,6 +138,9 @@ impl Sharding {
         if let Some(stores) = stores {
             let is_named = entities.shards().has_named_journals();
             stores.register::<E::Key>(&self.shared.catalog, entities.kind(), is_named);
+            if can_have_timers {
+                stores.wake_for_timers(&entities);
+            }
         }
         self.children.locked().push(child);
         Ok(entities)

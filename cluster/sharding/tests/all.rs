@@ -21,4 +21,5 @@ mod replicated;
 mod seen;
 mod sessions;
 mod shared_stores;
+mod timers;
 mod upgrades;

@@ -42,7 +42,8 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     /// [`Effects::context`](treewarden_persistence::actor::Effects::context). An entity whose
     /// restart after a crash has failed also gets a task.
     ///
-    /// An entity is not passivated while it waits for a durable timer.
+    /// An entity is not passivated while it waits for a durable timer. After a restart or a move, it
+    /// is activated without a message, which needs [`Key::parse`].
     ///
     /// # Examples
     ///
@@ -129,6 +130,7 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
     /// Open each store with the owner's [fencing
     /// token](treewarden_persistence::StoreOptions::token), so that a former owner cannot write.
     /// `stores` is called at each activation, so it should cache the stores that it has opened.
+    /// Without a sharding, it is also called for all shards at the start, to find the durable timers.
     #[cfg(feature = "persistence")]
     pub fn persistent_in<S, Opening, F, Fut>(
         name: impl Into<Arc<str>>,
@@ -164,6 +166,8 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
         // shard, because the entity would then search for its journal in the wrong store.
         let check = Arc::new(KeyCheck::new(name.clone(), by_shard));
         let options = Arc::new(options);
+        let stores = Arc::new(stores);
+        let of_timers = stores.clone();
 
         // This runs at each start of an entity's actor. The factory is called at once, but its
         // future is polled only after the store has passed the check of the key type.
@@ -188,7 +192,11 @@ impl<K: Key, A: EventSourced> Kind<WholeActor<K, Persistent<A>>> {
 
         // `InHost` lets the actors run in their hosts, without a task of their own. `with_journals`
         // rejects a key that is too long for a journal name when a message is sent.
-        Self::made_by(name, Arc::new(make), Some(&InHost)).with_journals()
+        Self::made_by(name, Arc::new(make), Some(&InHost))
+            .with_journals()
+            .with_timers_in(Arc::new(move |shard, token| {
+                Box::pin(of_timers(shard, token))
+            }))
     }
 }
 

@@ -35,6 +35,8 @@ pub use crate::reminders::ReminderCheck;
 pub use crate::session::{OnConfirmed, ReplyGuard, Session};
 pub use crate::shedding::{Backlog, Terms};
 pub use crate::suspension::Suspension;
+#[cfg(feature = "persistence")]
+pub use crate::wake::wake_for_timers;
 
 /// A message with its key and context. If it expects a reply, the reply is in the message.
 #[non_exhaustive]
@@ -361,6 +363,12 @@ impl<K: Key, M: Send + 'static> Shards<K, M> {
     #[must_use]
     pub fn has_named_journals(&self) -> bool {
         self.0.inner.key_max != usize::MAX
+    }
+
+    /// Returns a function that returns the entities, without keeping them alive.
+    pub fn downgrade(&self) -> impl Fn() -> Option<Entities<K, M>> + Send + Sync + use<K, M> {
+        let weak = Arc::downgrade(&self.0.inner);
+        move || weak.upgrade().map(|inner| Entities { inner })
     }
 
     /// Returns whether a shard is open in this process.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use treewarden_base::duration::capped;
 use treewarden_base::lease::Token;
 use treewarden_runtime::{Failure, Init};
@@ -51,8 +52,12 @@ pub struct Kind<E: Entity> {
     name: Arc<str>,
     callbacks: Callbacks<E>,
     config: Config,
+    /// Activates the entities that have durable timers, if all shards are in this process.
+    wake: Option<Wake<E>>,
 }
 
+type Wake<E> = Arc<dyn Fn(EntitiesOf<E>) -> BoxFuture<'static, ()> + Send + Sync>;
+type EntitiesOf<E> = Entities<<E as Entity>::Key, <E as Entity>::Msg>;
 type Factory<E> = Arc<dyn Fn(&<E as Entity>::Key) -> E + Send + Sync>;
 type ShardWatcher = Arc<dyn Fn(ShardChange) + Send + Sync>;
 
@@ -99,6 +104,7 @@ impl<E: Entity> Kind<E> {
                 protection: None,
             },
             config: Config::default(),
+            wake: None,
         }
     }
 
@@ -221,6 +227,21 @@ impl<E: Entity> Kind<E> {
         self
     }
 
+    /// Declares that the entities can have durable timers in these stores.
+    #[cfg(feature = "persistence")]
+    pub(crate) fn with_timers_in(mut self, store_of: Arc<crate::wake::StoreOf>) -> Self {
+        let wake = move |entities| crate::wake::wake_in_all_stores(entities, store_of.clone());
+        self.wake = Some(Arc::new(move |entities| Box::pin(wake(entities))));
+        self
+    }
+
+    /// Returns whether a sharding must activate the entities that have durable timers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn can_have_durable_timers(&self) -> bool {
+        self.wake.is_some()
+    }
+
     /// Applies `adjust` to each entity after it is created.
     pub(crate) fn adjusted(mut self, adjust: impl Fn(&mut E) + Send + Sync + 'static) -> Self {
         let factory = self.callbacks.factory;
@@ -251,7 +272,9 @@ impl<E: Entity> Kind<E> {
             name,
             callbacks,
             config,
+            wake,
         } = self;
+        let wake = wake.filter(|_| remote.is_none());
 
         // This function cannot return an error, so the child reports it when it starts.
         if let Err(error) = config.check() {
@@ -276,14 +299,17 @@ impl<E: Entity> Kind<E> {
             let callbacks = callbacks.clone();
             let config = config.clone();
             let is_registered = is_registered.clone();
+            // The hosts start in order, so the last one finds the others running.
+            let wake = wake.clone().filter(|_| number + 1 == count);
             let host = Child::actor(
                 number.to_string(),
                 move |init: Init<HostMessage<E::Key, E::Msg>>| {
                     let host = publish_host(&entities, number, &init).map(|()| {
-                        let entities = entities.clone();
                         let config = config.clone();
-                        let place = (entities, number);
-                        Host::new(run::<E>, init.myself(), place, config, callbacks.clone())
+                        let place = (entities.clone(), number);
+                        let host =
+                            Host::new(run::<E>, init.myself(), place, config, callbacks.clone());
+                        host.with_task(wake.as_ref().map(|wake| wake(entities.clone())))
                     });
                     // The metrics and actions cover the whole entity type, so only the first start
                     // of any host registers them.

@@ -85,6 +85,8 @@ mod suspension;
 mod tell;
 #[cfg_attr(not(feature = "persistence"), allow(dead_code))]
 mod ticket;
+#[cfg(feature = "persistence")]
+mod wake;
 mod watched;
 
 pub use actors::WholeActor;

@@ -404,11 +404,18 @@ async fn replace_a_process(server: &Server) {
     account(&replaced).receive(5).await.unwrap();
     replaced.node(0).view.caught_up().await.unwrap();
 
-    let successor = start(1, server).await;
+    let mut successor = start(1, server).await;
     account(&successor).receive(-5).await.unwrap();
     account(&replaced).balance().await.unwrap_err();
     assert!(!is_ready_with(replaced.system(0), "has replaced this one").await);
     assert_eq!(account(&successor).balance().await, Ok(0));
+
+    // Its service manager can then start it again.
+    successor.kill(0);
+    until_async("the replaced process exits", async || {
+        account(&replaced).balance().await == Err(treewarden::runtime::AskError::Dead.into())
+    })
+    .await;
 }
 
 #[tokio::test]

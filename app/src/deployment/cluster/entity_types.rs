@@ -11,6 +11,7 @@ use treewarden_runtime::{Failure, HealthProblem};
 use treewarden_sharding::AuthorityError;
 
 use super::peers::Peers;
+use crate::base::backups::STORES;
 use crate::protocol::{KnownTypes, Record};
 
 const RETRY_AFTER: Duration = Duration::from_millis(50);
@@ -49,7 +50,17 @@ impl Peers {
             Some(entry) => {
                 KnownTypes::decode(KnownTypes::NAME, 1, &entry.value).map_err(Failure::boxed)?
             }
-            None => KnownTypes::default(),
+            // The sharding also knows the types of a backup, and of releases that have kept no
+            // record. It learns those of this node only after this check.
+            None => {
+                let mut active = self.sharding.earlier_kinds().await?;
+                // This is the app's own type, which serves the calls to ranges.
+                active.remove(STORES);
+                KnownTypes {
+                    active,
+                    ..KnownTypes::default()
+                }
+            }
         };
         let updated = known.with(release);
         if updated == known {

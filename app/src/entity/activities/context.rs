@@ -18,7 +18,7 @@ use super::broadcaster::Broadcaster;
 use super::{ActivityError, Reporter, encode_any, in_own_task};
 use crate::entity::{DurableEntity, Entities, IntoKey};
 use crate::protocol::broadcasts::{Item, encode_value};
-use crate::protocol::{Report, Saved, Steps};
+use crate::protocol::{Report, Retrier, Saved, Steps};
 
 const PROGRESS_BYTES_MAX: usize = 64 << 10;
 
@@ -56,6 +56,7 @@ pub struct ActivityContext {
     pub(crate) reporter: Arc<Reporter>,
     broadcaster: Arc<tokio::sync::Mutex<Broadcaster>>,
     key: u128,
+    retrier: Retrier,
     attempt: u32,
     failures: u32,
     pub(crate) saver: Arc<Saver>,
@@ -141,6 +142,7 @@ impl ActivityContext {
             turn: Default::default(),
         };
         Self {
+            retrier: Retrier::of_activity(&reporter.started.entity, key),
             reporter,
             broadcaster: Arc::default(),
             saver: Arc::new(saver),
@@ -181,7 +183,8 @@ impl ActivityContext {
     /// is pending. A call that has passed this check can still take effect after a cancellation. If
     /// that owner does not respond in time, the call is not sent, and its error is safe to retry.
     pub fn of<E: DurableEntity>(&self, key: impl IntoKey<E::Key>) -> E::Client {
-        Entities::<E>::new(self.reporter.shared.clone()).of(key)
+        let shared = self.reporter.shared.clone();
+        Entities::<E>::of_retrier(shared, Some(self.retrier)).of(key)
     }
 
     /// Returns the value of this type that was given to [`App::provide`](crate::App::provide).

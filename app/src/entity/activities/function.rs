@@ -345,7 +345,7 @@ impl Functions {
         F: ActivityFn<I>,
     {
         let call: Call = Box::new(move |cx, input| {
-            let input = cbor::decode_checked::<I>(input, "activity", &[])?;
+            let input = cbor::internal::decode_whole::<I>(input, "activity")?;
             Ok(Box::pin(async move {
                 let outcome = Outcome::Done(function.attempt(cx, input).await?);
                 encode(&outcome)
@@ -354,7 +354,7 @@ impl Functions {
         });
         let signature = Signature {
             type_id: TypeId::of::<F>(),
-            check_input: |input| cbor::decode::<I>(input).map(drop),
+            check_input: |input| cbor::internal::decode_whole::<I>(input, "activity").map(drop),
             outcome_of_json: outcome_of_json::<F::Output>,
         };
         self.insert(name, Some(signature), options, call)

@@ -48,6 +48,17 @@ pub(crate) fn recode<C: Serialize + DeserializeOwned>(
     Ok((bytes, cbor::internal::names(&decoded)))
 }
 
+/// Like [`recode`], for a stored command, which must have no unknown field.
+pub(crate) fn recode_whole<C: Serialize + DeserializeOwned>(
+    command: &[u8],
+) -> Result<(Vec<u8>, Names), CodecError> {
+    let recoded = recode::<C>(command)?;
+    if recoded.0 != command {
+        cbor::internal::decode_whole::<C>(command, "command")?;
+    }
+    Ok(recoded)
+}
+
 /// The first byte of a hash, which is the type of its data.
 const INTEGER: u8 = b'i';
 const FLOAT: u8 = b'f';

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
-use treewarden_persistence::actor::Stored;
+use treewarden_persistence::actor::{CodecError, Stored, UnknownFields};
 use treewarden_runtime::Failure;
 
 use crate::base::Range;
@@ -65,14 +65,37 @@ impl RowData {
         Ok(Self(key.into(), name.into(), version, bytes.into()))
     }
 
-    pub(crate) fn decode<Row: Stored>(&self) -> Result<Row, Failure> {
-        let Self(key, name, version, bytes) = self;
-        Row::decode(name, *version, bytes).map_err(|error| {
+    /// Adds the unknown fields of the previous row, and returns those for the next one.
+    pub(crate) fn keep(&mut self, unknown: &UnknownFields) -> Result<UnknownFields, Failure> {
+        let Self(key, .., bytes) = self;
+        let (merged, next) = unknown.add_to(bytes).map_err(|error| {
             Failure::msg(format!(
-                "the row of {key:?}, {name:?} version {version}, cannot be decoded: {error}; if \
-                 the type of the rows has changed, raise the view's version"
+                "failed to update the row of {key:?}: {error}, or raise the view's version"
             ))
-        })
+        })?;
+        *bytes = merged.into();
+        Ok(next)
+    }
+
+    pub(crate) fn decode<Row: Stored>(&self) -> Result<Row, Failure> {
+        let Self(_, name, version, bytes) = self;
+        Row::decode(name, *version, bytes).map_err(|error| self.undecodable(&error))
+    }
+
+    /// Like [`decode`](Self::decode), and also returns the fields that `Row` does not know.
+    pub(crate) fn decode_keeping<Row: Stored>(
+        &self,
+    ) -> Result<(Row, Option<UnknownFields>), Failure> {
+        let Self(_, name, version, bytes) = self;
+        Row::decode_keeping(name, *version, bytes).map_err(|error| self.undecodable(&error))
+    }
+
+    fn undecodable(&self, error: &CodecError) -> Failure {
+        let Self(key, name, version, _) = self;
+        Failure::msg(format!(
+            "the row of {key:?}, {name:?} version {version}, cannot be decoded: {error}; if the \
+             type of the rows has changed, raise the view's version"
+        ))
     }
 
     pub(crate) fn key(&self) -> &str {

@@ -3,9 +3,15 @@
 //! The record of such a key names its [`Retrier`]. When the record is about to expire, its range
 //! asks whether that work is still pending. If so, it writes the record again, which starts another
 //! retention. Calls and their retries therefore pay nothing for this.
+//!
+//! The own key of an activity or a delivery can also travel as data, for example in a message. An
+//! idempotency key that contains it is therefore kept too, whichever caller has used it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
+use tokio::sync::Mutex;
+use tokio::time::Instant;
 use treewarden_base::join::{join_all, try_join_all};
 use treewarden_persistence::{AppendError, Expected, NewEvent};
 use treewarden_runtime::Failure;
@@ -13,8 +19,10 @@ use treewarden_runtime::Failure;
 use crate::base::Range;
 use crate::deployment::Wiring;
 use crate::node::Shared;
-use crate::protocol::{QueueKind, RETRIED, Record, Replied, RetriedWork, Retrier};
-use crate::tables::{Queue, RangeState, serve_range};
+use crate::protocol::{
+    OUTSIDE_CALLS, QueueKind, RETRIED, Record, Replied, RetriedWork, Retrier, outside_calls_in,
+};
+use crate::tables::{Messaging, Queue, RangeState, serve_range};
 
 /// The most keys in one request to another range.
 const ASKED_MAX: usize = 4096;
@@ -24,17 +32,33 @@ const WRITTEN_MAX: usize = 64;
 /// The sequence number of a key, and the work that has used it.
 type UsedKey = (u64, RetriedWork);
 
+/// The keys that may belong to pending work.
+#[derive(Default)]
+struct Candidates {
+    /// The keys that have a retrier, by the retrier's range.
+    used: BTreeMap<Range, Vec<UsedKey>>,
+    /// The keys that may contain the key of other work, with their sequence numbers.
+    containing: Vec<(u64, String)>,
+}
+
+/// The pending activities and deliveries of all ranges, and when this process has listed them. A
+/// list that is younger than a key has the work that the key contains, unless that work has ended.
+#[derive(Default)]
+pub(in crate::tables) struct OutsideCalls(Mutex<Option<(Instant, Arc<BTreeSet<u64>>)>>);
+
 /// Writes the keys up to the sequence number `last` again whose work is pending. Returns the number
 /// up to which the keys can be deleted.
 pub(crate) async fn renew(shared: &Shared, state: &RangeState, last: u64) -> Result<u64, Failure> {
-    let used = used_keys(state, last).await?;
+    let Candidates { used, containing } = candidates(state, last).await?;
     let mut queries = Vec::new();
     for (range, keys) in &used {
         let chunks = keys.chunks(ASKED_MAX);
         queries.extend(chunks.map(|keys| still_needed(shared, *range, keys)));
     }
     let mut needed = join_all(queries).await.concat();
+    needed.extend(containing_pending(shared, containing).await);
     needed.sort_unstable();
+    needed.dedup();
 
     let keys = &state.keys;
     let mut deletable = last;
@@ -63,31 +87,70 @@ pub(crate) async fn renew(shared: &Shared, state: &RangeState, last: u64) -> Res
     Ok(deletable)
 }
 
-/// Returns the keys up to `last` that have a retrier, by the retrier's range.
-async fn used_keys(
-    state: &RangeState,
-    last: u64,
-) -> Result<BTreeMap<Range, Vec<UsedKey>>, Failure> {
+/// Returns the candidates among the keys up to `last`.
+async fn candidates(state: &RangeState, last: u64) -> Result<Candidates, Failure> {
     let journal = &state.keys.journal;
-    let mut used = BTreeMap::<_, Vec<_>>::new();
+    let mut found = Candidates::default();
     let expiring = journal.first_sequence()..=last;
     if expiring.is_empty() {
-        return Ok(used);
+        return Ok(found);
     }
 
     // An unreadable record expires, because it could not return its reply anyway.
     journal
         .replay_past_damage(expiring, &mut |piece| {
             for event in piece.into_iter().flat_map(|events| events.iter()) {
-                let replied = Replied::of_event(&event).ok();
-                if let Some(Retrier { range, work }) = replied.and_then(|replied| replied.retrier) {
-                    used.entry(range).or_default().push((event.sequence, work));
+                if let Ok(replied) = Replied::of_event(&event) {
+                    found.add(event.sequence, replied);
                 }
             }
             true
         })
         .await?;
-    Ok(used)
+    Ok(found)
+}
+
+impl Candidates {
+    fn add(&mut self, sequence: u64, Replied { key, retrier, .. }: Replied) {
+        if let Some(Retrier { range, work }) = retrier {
+            self.used.entry(range).or_default().push((sequence, work));
+        }
+        let work = retrier.map(|retrier| retrier.work);
+        if outside_calls_in(&key).any(|tag| work != Some(RetriedWork::OutsideCall(tag))) {
+            self.containing.push((sequence, key));
+        }
+    }
+}
+
+/// Returns the keys that contain the key of pending work, or all of them if a range cannot tell.
+async fn containing_pending(shared: &Shared, mut keys: Vec<(u64, String)>) -> Vec<u64> {
+    if keys.is_empty() {
+        return Vec::new();
+    }
+    match all_outside_calls(shared).await {
+        Ok(tags) => keys.retain(|(_, key)| outside_calls_in(key).any(|tag| tags.contains(&tag))),
+        Err(error) => {
+            tracing::debug!(target: "treewarden::app", %error, "keeping idempotency keys for another retention");
+        }
+    }
+    keys.into_iter().map(|key| key.0).collect()
+}
+
+/// Asks all ranges, because a key does not reveal its range. The ranges of a process share the list.
+async fn all_outside_calls(shared: &Shared) -> Result<Arc<BTreeSet<u64>>, Failure> {
+    let messaging = shared.get::<Messaging>();
+    let mut listed = messaging.outside_calls.0.lock().await;
+    let now = messaging.key_clock();
+    if let Some((at, tags)) = &*listed
+        && now - *at < messaging.retention / 16
+    {
+        return Ok(tags.clone());
+    }
+
+    let ask = |range| shared.query_range::<Vec<u64>>(range, OUTSIDE_CALLS, &());
+    let lists = try_join_all(Range::all().map(ask).collect::<Vec<_>>()).await?;
+    let tags = Arc::new(lists.into_iter().flatten().collect());
+    Ok(listed.insert((now, tags)).1.clone())
 }
 
 /// Returns the keys whose work is pending in a range, or all of them if the range cannot tell.
@@ -101,11 +164,10 @@ async fn still_needed(shared: &Shared, range: Range, keys: &[UsedKey]) -> Vec<u6
 
 /// Tells other ranges which of their keys belong to pending work of this one.
 pub(in crate::tables) fn serve(wiring: &mut Wiring) {
+    serve_range(wiring, OUTSIDE_CALLS, |_, state, (): ()| async move {
+        outside_calls(&state).await
+    });
     serve_range(wiring, RETRIED, |_, state, keys: Vec<UsedKey>| async move {
-        // The worker opens the queues of the outboxes and activities.
-        if !state.is_served() {
-            return Err(Failure::msg("the range has not started its deliveries"));
-        }
         let outside_calls = outside_calls(&state).await?;
         state.messages.catch_up().await?;
         state.timers.catch_up().await?;
@@ -122,6 +184,11 @@ pub(in crate::tables) fn serve(wiring: &mut Wiring) {
 
 /// Returns the lower half of the key of each activity and delivery that can still run.
 async fn outside_calls(state: &RangeState) -> Result<BTreeSet<u64>, Failure> {
+    // The worker opens the queues of the outboxes and activities.
+    if !state.is_served() {
+        return Err(Failure::msg("the range has not started its deliveries"));
+    }
+
     let mut tags = BTreeSet::new();
     for queue in state.added_queues() {
         add_pending(&queue, &mut tags).await?;

@@ -37,6 +37,8 @@ pub(super) struct Stored {
     /// The timelines in which the store was last claimed and settled.
     pub(super) claimed_in: u64,
     pub(super) settled_in: Option<u64>,
+    /// Whether a replaced process waits for a sign of life from the owner.
+    is_challenged: bool,
 }
 
 pub(super) type Stores = BTreeMap<String, Stored>;
@@ -272,12 +274,21 @@ impl Schema for Connection {
     fn check(&self) -> StorageFuture<'_, ()> {
         Box::pin(async move {
             let started = Instant::now().into_std();
-            let epoch_of_single = |stores: &mut Stores, _: &Timeline| Some(stores.get("")?.epoch);
-            let found = self.request(epoch_of_single).await?;
-            if let Some(own) = *self.single_epoch.locked() {
-                let (_, status) = &mut *self.known.locked();
-                status.note_successor(found > Some(own), started);
-            }
+            sleep(self.latency()).await;
+            let Some(own) = *self.single_epoch.locked() else {
+                return self.execute(Via::Pool, |_, _| ());
+            };
+
+            // A replaced process sets the challenge, and the owner clears it.
+            let (has_successor, is_silent) = self.execute(Via::Pool, |stores, _| {
+                stores.get_mut("").map_or((false, false), |store| {
+                    let has_successor = store.epoch > own;
+                    let was_challenged = std::mem::replace(&mut store.is_challenged, has_successor);
+                    (has_successor, was_challenged)
+                })
+            })?;
+            let (_, status) = &mut *self.known.locked();
+            status.note_successor(has_successor, is_silent, started);
             Ok(())
         })
     }

@@ -4,6 +4,7 @@
 //! backup. It never changes. Every owner follows the origin rather than its own settings, so all
 //! ranges come from the same backup and none starts empty.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -98,6 +99,21 @@ pub(crate) async fn until_decided(catalog: &Catalog) {
 }
 
 impl Catalog {
+    /// Returns the entity types in the backup that this node is set to restore.
+    pub(crate) async fn kinds_to_restore(&self) -> BTreeSet<String> {
+        let Some(wish) = self.backups.restore.wish.locked().clone() else {
+            return BTreeSet::new();
+        };
+        let reading = async {
+            wish.open(&self.state.config.name)
+                .await?
+                .entity_types()
+                .await
+        };
+        // The restore reports a backup that cannot be read.
+        reading.await.unwrap_or_default()
+    }
+
     /// Returns the backup that the cluster has started from, if any.
     pub(crate) async fn origin(&self) -> Result<Option<&RestoreSource>, Failure> {
         let origin = self

@@ -410,6 +410,14 @@ impl Stores {
         Ok(found.iter().any(|found| *found != Found::Nothing))
     }
 
+    /// Returns whether the storage of a range has a store.
+    pub(super) async fn has_store(&self, range: Range) -> Result<bool, OpenError> {
+        let Some((_, catalog)) = self.guard() else {
+            return Ok(false);
+        };
+        Ok(self.find(&catalog, range).await? != Found::Nothing)
+    }
+
     async fn find(&self, catalog: &Catalog, range: Range) -> Result<Found, OpenError> {
         Ok(Found::among(&self.list(catalog, range).await?))
     }

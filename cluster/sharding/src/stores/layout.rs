@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 /// New fields go to the end.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Layout {
+pub(crate) struct Layout {
     /// Counts the changes.
     pub(super) revision: u64,
     /// The name of the stores of each type. A removed type stays, because its data does.
@@ -98,6 +98,11 @@ impl Layout {
         // The revision changes only with the names, so an equal layout need not be written again.
         let revision = self.revision + u64::from(names != self.names);
         Ok(Self { revision, names })
+    }
+
+    /// Returns each type that has ever used the stores.
+    pub(crate) fn into_kinds(self) -> BTreeSet<String> {
+        self.names.into_keys().collect()
     }
 
     /// Returns the name of the stores of a type.

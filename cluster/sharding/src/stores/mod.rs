@@ -35,6 +35,7 @@ use treewarden_persistence::{CompactionBudget, IndexCache, OpenError, Store, Sto
 use treewarden_runtime::Failure;
 
 use self::guard::{Guard, OnLoss};
+pub(crate) use self::layout::Layout;
 pub(crate) use self::refusal::Refusal;
 pub(crate) use self::registry::{Registry, Unverified};
 use self::users::Users;

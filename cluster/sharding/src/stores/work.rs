@@ -14,6 +14,8 @@ use treewarden_base::backoff::grown;
 use treewarden_base::lease::Token;
 use treewarden_base::sync::MutexExt;
 use treewarden_base::task;
+use treewarden_entities::internal::wake_for_timers;
+use treewarden_entities::{Entities, Key};
 use treewarden_persistence::{AppendError, OpenError, Store};
 use treewarden_runtime::Failure;
 
@@ -32,6 +34,8 @@ pub(super) struct Work {
     start: Box<Start>,
     /// Whether a move waits for it to return.
     is_graceful: bool,
+    /// Whether it starts in a range that has no store yet, and thereby creates one.
+    creates_store: bool,
 }
 
 /// The tasks of one range.
@@ -109,6 +113,7 @@ impl Stores {
             what: what.into(),
             start: Box::new(move |range, store, _| Box::pin(work(range, store))),
             is_graceful: false,
+            creates_store: true,
         }));
     }
 
@@ -148,7 +153,41 @@ impl Stores {
             what: what.into(),
             start: Box::new(move |range, store, leaving| Box::pin(work(range, store, leaving))),
             is_graceful: true,
+            creates_store: true,
         }));
+    }
+
+    /// Makes the owner of each range activate the entities that have durable timers.
+    pub(crate) fn wake_for_timers<K: Key, M: Send + 'static>(&self, entities: &Entities<K, M>) {
+        let what = format!("durable timers of {}", entities.kind());
+        // The entities refer to these stores.
+        let entities = entities.shards().downgrade();
+        let start = move |_, store: Store, _| {
+            let entities = entities();
+            let waking = async move {
+                match entities {
+                    Some(entities) => wake_for_timers(&entities, &store).await,
+                    None => Ok(()),
+                }
+            };
+            waking.boxed()
+        };
+        self.0.works.locked().push(Arc::new(Work {
+            what,
+            start: Box::new(start),
+            is_graceful: false,
+            creates_store: false,
+        }));
+    }
+
+    /// Waits until a range has a store, without creating one.
+    async fn until_stored(&self, range: Range) -> Result<(), OpenError> {
+        let mut latest = self.local(range).latest.subscribe();
+        if latest.borrow().is_none() && !self.has_store(range).await? {
+            // The sender outlives this call.
+            let _ = latest.wait_for(Option::is_some).await;
+        }
+        Ok(())
     }
 
     /// Starts the background work of a range that all entity types have opened.
@@ -200,6 +239,10 @@ impl Stores {
             let begun = Instant::now();
             let mut latest = self.local(range).latest.subscribe();
             let attempt = async {
+                if !work.creates_store {
+                    Box::pin(self.until_stored(range)).await?;
+                }
+
                 // A move waits for graceful work, so that work must not wait for a store once the
                 // range is leaving. Other work is cancelled instead. The future is boxed, because
                 // the task keeps the size of its largest state while it runs.

@@ -36,6 +36,8 @@ use std::mem;
 use std::sync::Arc;
 use std::time::Instant;
 
+use futures_util::future::BoxFuture;
+use tokio::task::JoinSet;
 use treewarden_base::random;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::guest::Travelling;
@@ -84,6 +86,8 @@ pub(crate) struct Host<E: Entity, F, R> {
     since_turn: u32,
     /// Whether the host handles no more messages, and only finishes the work of its entities.
     is_stopping: bool,
+    /// Work for the whole entity type, which is cancelled when this host stops.
+    task: Option<JoinSet<()>>,
 }
 
 impl<E, F, R> Host<E, F, R>
@@ -117,7 +121,14 @@ where
             pace: Pace::default(),
             since_turn: 0,
             is_stopping: false,
+            task: None,
         }
+    }
+
+    /// Runs `task` until this host stops.
+    pub(crate) fn with_task(mut self, task: Option<BoxFuture<'static, ()>>) -> Self {
+        self.task = task.map(|task| JoinSet::from_iter([task]));
+        self
     }
 
     /// Delivers a message to an entity.
@@ -702,6 +713,7 @@ where
     }
 
     async fn stopped(&mut self, _reason: &ExitReason, _cx: &mut Context<Self>) {
+        self.task = None;
         self.stop_ticking();
         self.lifecycle.overload.stop();
         self.end_all().await;

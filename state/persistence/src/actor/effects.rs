@@ -19,6 +19,8 @@ pub struct Effects<'c, A: EventSourced> {
     host: &'c mut dyn Host<A>,
     /// The store to which the events of this message are written.
     pub(crate) store: &'c Store,
+    /// The name of the actor's journal.
+    pub(crate) journal: &'c str,
     pub(super) wanted: Wanted<A>,
 }
 
@@ -55,10 +57,11 @@ pub(super) enum Later<S> {
 }
 
 impl<'c, A: EventSourced> Effects<'c, A> {
-    pub(super) fn new(host: &'c mut dyn Host<A>, store: &'c Store) -> Self {
+    pub(super) fn new(host: &'c mut dyn Host<A>, journal: &'c Journal) -> Self {
         Self {
             host,
-            store,
+            store: journal.store(),
+            journal: journal.name(),
             wanted: Wanted {
                 events: Vec::new(),
                 transient: None,

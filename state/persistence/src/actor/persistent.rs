@@ -59,6 +59,8 @@ struct Prepared {
     transaction: Transaction,
     /// The size of the actor's own events.
     bytes: usize,
+    /// The unknown fields of the state that is written.
+    unknown: Option<Box<UnknownFields>>,
 }
 
 impl<A: EventSourced> Persistent<A> {
@@ -123,7 +125,7 @@ impl<A: EventSourced> Persistent<A> {
     async fn carry_out(
         &mut self,
         wanted: Wanted<A>,
-        prepared: Option<Prepared>,
+        mut prepared: Option<Prepared>,
         host: &mut dyn Host<A>,
     ) {
         let deletes = self.deletes(&wanted);
@@ -141,6 +143,9 @@ impl<A: EventSourced> Persistent<A> {
         let is_writing = prepared.is_some();
         let bytes = prepared.as_ref().map_or(0, |prepared| prepared.bytes);
         let count = events.len();
+        if let Some(unknown) = prepared.as_mut().and_then(|it| it.unknown.take()) {
+            self.unknown = Some(unknown);
+        }
 
         // Apply the events before writing them. An event whose `apply` panics must not be stored,
         // or it would fail every recovery.
@@ -268,12 +273,14 @@ impl<A: EventSourced> Persistent<A> {
         let mut transaction = self.journal.store().transaction();
         // The write fails if the journal has events that this actor has not applied.
         let expected = Expected::At(self.last);
+        let mut next_unknown = None;
         transaction = match encoded.last() {
             None => transaction,
             // Each event is a whole state, so only the last one is stored.
             Some(&state) if self.options.is_whole => match &self.unknown {
                 Some(unknown) if !wanted.deletes => {
-                    let payload = unknown.add_to(state.payload)?;
+                    let (payload, unknown) = unknown.add_to(state.payload)?;
+                    next_unknown = Some(Box::new(unknown));
                     let state = NewEvent::new(state.name, state.version, &payload);
                     transaction.put(&self.journal, expected, state)
                 }
@@ -300,6 +307,7 @@ impl<A: EventSourced> Persistent<A> {
         Ok(Prepared {
             transaction,
             bytes: payloads.len(),
+            unknown: next_unknown,
         })
     }
 }
@@ -356,7 +364,7 @@ impl<A: EventSourced> Persistent<A> {
             self.unknown = Some(Box::new(unknown));
         }
 
-        let mut effects = Effects::new(host, self.journal.store());
+        let mut effects = Effects::new(host, &self.journal);
         let recovered = self.actor.recovered(&self.state, &mut effects).await;
         recovered.map_err(Into::into)?;
         let mut wanted = effects.wanted;
@@ -370,7 +378,7 @@ impl<A: EventSourced> Persistent<A> {
 
     /// Handles one message. It returns when the events are queued, before they are durable.
     pub async fn handle_in(&mut self, msg: A::Msg, host: &mut dyn Host<A>) -> Result<(), Failure> {
-        let mut effects = Effects::new(host, self.journal.store());
+        let mut effects = Effects::new(host, &self.journal);
         let handled = self.actor.handle(msg, &self.state, &mut effects).await;
         let mut wanted = effects.wanted;
         let prepared = match handled {

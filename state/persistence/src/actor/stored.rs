@@ -3,6 +3,8 @@
 use std::error::Error;
 use std::fmt;
 
+use crate::abbreviated::Abbreviated;
+
 /// A value that is stored in a named, versioned format.
 ///
 /// You choose the names and versions, and the store writes them beside the bytes. Type names and
@@ -103,25 +105,49 @@ pub trait Stored: Sized {
 
 /// The fields of a stored value that its type does not know. Not part of the public API.
 #[doc(hidden)]
-pub struct UnknownFields(Box<AddFields>);
+pub struct UnknownFields {
+    add: Box<AddFields>,
+    /// The path of a field whose stored value is not `None`.
+    with_value: Option<String>,
+}
 
-type AddFields = dyn Fn(&[u8]) -> Result<Vec<u8>, CodecError> + Send + Sync;
+type AddFields = dyn Fn(&[u8]) -> Result<(Vec<u8>, UnknownFields), CodecError> + Send + Sync;
 
 impl UnknownFields {
     #[cfg(feature = "serde")]
     pub(super) fn new(
-        add: impl Fn(&[u8]) -> Result<Vec<u8>, CodecError> + Send + Sync + 'static,
+        with_value: Option<String>,
+        add: impl Fn(&[u8]) -> Result<(Vec<u8>, Self), CodecError> + Send + Sync + 'static,
     ) -> Self {
-        Self(Box::new(add))
+        let add = Box::new(add);
+        Self { add, with_value }
     }
 
-    /// Returns the encoding of a later value with these fields.
+    /// Checks a value that is used once and then deleted, such as a stored command.
+    ///
+    /// # Errors
+    ///
+    /// Fails unless all these fields are `None`.
+    pub fn check_empty(&self) -> Result<(), CodecError> {
+        let Some(field) = &self.with_value else {
+            return Ok(());
+        };
+        Err(format!(
+            "it has the field `{}`, which this release does not know; deploy a release that has \
+             the field, or keep the field with #[serde(default, skip_serializing)]",
+            Abbreviated(field)
+        )
+        .into())
+    }
+
+    /// Returns the encoding of the next value with these fields, and the fields for the write after
+    /// that one.
     ///
     /// # Errors
     ///
     /// Fails if that value has no place for one of the fields.
-    pub fn add_to(&self, encoded: &[u8]) -> Result<Vec<u8>, CodecError> {
-        (self.0)(encoded)
+    pub fn add_to(&self, encoded: &[u8]) -> Result<(Vec<u8>, Self), CodecError> {
+        (self.add)(encoded)
     }
 }
 

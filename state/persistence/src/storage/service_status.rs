@@ -13,6 +13,8 @@ pub struct ServiceStatus {
     pub refusal: Option<String>,
     /// Whether another process has claimed the store of this single process.
     pub has_successor: bool,
+    /// The number of consecutive checks at which that successor has shown no sign of life.
+    pub silent_checks: u32,
     /// The start of the last check that has found no successor of this single process.
     pub without_successor_at: Option<Instant>,
     /// How often the database was replaced, whether or not commits were lost.
@@ -29,8 +31,14 @@ pub struct ServiceStatus {
 
 impl ServiceStatus {
     /// Records the result of a check for a successor, whose query was sent after `started`.
-    pub fn note_successor(&mut self, has_successor: bool, started: Instant) {
+    /// `is_silent` is whether the challenge of an earlier check is still unanswered.
+    pub fn note_successor(&mut self, has_successor: bool, is_silent: bool, started: Instant) {
         self.has_successor = has_successor;
+        self.silent_checks = if has_successor && is_silent {
+            self.silent_checks.saturating_add(1)
+        } else {
+            0
+        };
         if !has_successor {
             self.without_successor_at = self.without_successor_at.max(Some(started));
         }

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::error::TimersError;
+use super::pending::{OWNER, journal_of};
 use super::timers::{Due, Fired, TIMERS, Timers, VERSION};
 use crate::actor::{Effects, EventSourced};
 use crate::{Expected, NewEvent};
@@ -122,6 +123,10 @@ impl<A: EventSourced> Effects<'_, A> {
         let event = NewEvent::new(TIMERS, VERSION, &payload);
         // Each event has all timers, so only the last one of a message is needed.
         self.forget_beside(&timers.journal);
+        if **timers.journal.name() != *journal_of(self.journal) {
+            let owner = NewEvent::new(OWNER, VERSION, self.journal.as_bytes());
+            self.persist_beside(&timers.journal, Expected::Any, owner);
+        }
         self.persist_beside(&timers.journal, Expected::Any, event);
         timers.changed();
         let journal = timers.journal.clone();
@@ -134,7 +139,8 @@ impl<A: EventSourced> Effects<'_, A> {
             if last >= shared.deleted.load(Ordering::Relaxed) + DELETED {
                 shared.deleted.store(last, Ordering::Relaxed);
                 // If the deletion cannot be queued at once, a later one covers these events.
-                drop(journal.delete_to(last - 1));
+                // The event before the last one can name the owner.
+                drop(journal.delete_to(last - 2));
             }
         });
     }

@@ -84,6 +84,8 @@
 
 mod effects;
 mod error;
+#[doc(hidden)]
+pub mod pending;
 mod schedule;
 #[expect(clippy::module_inception, reason = "it is what the module is about")]
 mod timers;

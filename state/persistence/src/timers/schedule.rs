@@ -99,6 +99,11 @@ impl Schedule {
         Some(Self { next_id, timers })
     }
 
+    /// Returns whether stored timers are more than their next ID.
+    pub(super) fn has_timers(mut bytes: &[u8]) -> bool {
+        varint::take(&mut bytes).is_some() && !bytes.is_empty()
+    }
+
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(8 + 32 * self.timers.len());
         varint::put(&mut bytes, self.next_id);

@@ -14,6 +14,7 @@ use treewarden_base::task::erased;
 use treewarden_runtime::{ActorId, ActorRef};
 
 use super::error::TimersError;
+use super::pending::journal_of;
 use super::schedule::{Firing, Now, Schedule};
 use crate::store::timer_owners::LoadedTimers;
 use crate::{Journal, Store};
@@ -112,7 +113,7 @@ impl<M: Send + 'static> Timers<M> {
         // An earlier incarnation may have appends in flight, so wait for their outcome first.
         store.transaction().commit().await?;
 
-        let journal = store.journal(format!("$timers/{name}"));
+        let journal = store.journal(journal_of(name));
         let mut timers = Self {
             journal,
             shared: Arc::default(),

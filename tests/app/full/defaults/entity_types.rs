@@ -1,5 +1,9 @@
 //! A renamed entity type does not answer as if its entities were new.
 
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+use treewarden::consensus::Consensus;
+
 use super::*;
 
 /// [`Account`] under another name.
@@ -79,6 +83,72 @@ fn replica_that_drops_a_type_and_adds_one_serves_nothing() {
         assert!(!cluster.system(0).health().is_ready());
         assert!(health(&cluster).contains("retire_entities"));
 
+        check_replacement_and_rollback(&mut cluster).await;
+    });
+}
+
+#[test]
+fn cluster_of_an_earlier_release_refuses_a_renamed_type() {
+    simulate_days(async || {
+        let first = |app: &mut App| -> Result<Handles, Failure> {
+            let raft = app.consensus().unwrap().clone();
+            Ok(Box::new((app.entities::<Account>()?, raft)))
+        };
+        let mut cluster = Cluster::start(3, first).await.unwrap();
+        let (accounts, raft) = handles::<(Entities<Account>, Consensus)>(&cluster);
+        accounts.of(7).add(5).await.unwrap();
+
+        // Release 0.1.7 keeps no record of the types.
+        let forgetting = cluster.spawn(0, async move {
+            let record = raft.list("app-entity-types/").await.unwrap().remove(0);
+            raft.delete(&record.key).await.unwrap();
+        });
+        forgetting.await.unwrap();
+
+        // A refused start records nothing that would let the next one pass.
+        for _ in 0..2 {
+            deploy(&mut cluster, release::<Wallet>).await.unwrap();
+            sleep(20 * SECOND).await;
+            assert!(!cluster.system(0).health().is_ready());
+            assert!(health(&cluster).contains("retire_entities"));
+        }
+
+        // A release that only adds a type is no rename.
+        deploy(&mut cluster, with_both_types).await.unwrap();
+        sleep(20 * SECOND).await;
+        assert!(!health(&cluster).contains("retire_entities"));
+        assert_eq!(entities::<Account>(&cluster).of(7).balance().await, Ok(5));
+    });
+}
+
+#[test]
+fn replica_refuses_a_backup_with_a_renamed_type() {
+    simulate_days(async || {
+        let backups = treewarden_test_support::temp_dir();
+        let dir = backups.path().to_owned();
+        let source = TestClusterBuilder::new(1)
+            .configure(move |config| config.backup_dir(&dir).backup_every(MINUTE));
+        let mut source = with_an_account(source, release::<Account>).await;
+        sleep(3 * MINUTE).await;
+        source.stop(0).await;
+
+        // The builder waits until its node is ready, so only later starts restore the backup.
+        let dir = backups.path().to_owned();
+        let has_started = AtomicBool::new(false);
+        let replica = TestClusterBuilder::new(1).cluster_on_postgres(DATABASE);
+        let replica = replica.configure(move |config| {
+            if has_started.swap(true, Relaxed) {
+                config.database_schema("restored").restore_from(&dir)
+            } else {
+                config
+            }
+        });
+        let mut cluster = replica.start(release::<Wallet>).await.unwrap();
+
+        deploy(&mut cluster, release::<Wallet>).await.unwrap();
+        sleep(20 * SECOND).await;
+        assert!(!cluster.system(0).health().is_ready());
+        assert!(health(&cluster).contains("retire_entities"));
         check_replacement_and_rollback(&mut cluster).await;
     });
 }

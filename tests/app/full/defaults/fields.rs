@@ -25,6 +25,14 @@ impl User {
         *self = user;
     }
 
+    pub fn add_address(&mut self, address: Address) {
+        self.addresses.push(address);
+    }
+
+    pub fn add_later(&self, cx: &mut Context<Self>, address: Address) {
+        cx.timer("add", HOUR, cx.myself().add_address(address));
+    }
+
     pub fn get(&self) -> User {
         self.clone()
     }
@@ -49,6 +57,10 @@ impl OtherUser {
     pub fn visit(&mut self) -> u64 {
         self.visits += 1;
         self.visits
+    }
+
+    pub fn add_address(&mut self, address: Street) {
+        self.addresses.push(address);
     }
 
     pub fn rename_street(&mut self, street: String) {
@@ -121,6 +133,116 @@ fn unknown_fields_are_deleted_with_their_entity() {
             ..User::default()
         };
         assert_eq!(user.await, expected);
+    });
+}
+
+#[test]
+fn stored_command_waits_for_a_release_that_knows_its_fields() {
+    simulate_days(async || {
+        let mut cluster = Cluster::start(1, release::<User>).await.unwrap();
+        let address = registered(0).addresses.remove(0);
+        let user = entities::<User>(&cluster).of(7);
+        user.add_later(address.clone()).await.unwrap();
+
+        deploy(&mut cluster, release::<OtherUser>).await.unwrap();
+        cluster.advance(2 * HOUR).await;
+        let problems = health(&cluster);
+
+        deploy(&mut cluster, release::<User>).await.unwrap();
+        sleep(MINUTE).await;
+        let user = entities::<User>(&cluster).of(7).get().await.unwrap();
+        assert_eq!(user.addresses, [address]);
+        assert!(problems.contains("floor"), "{problems}");
+    });
+}
+
+/// Defines a release of a parcel whose two ends have these fields.
+macro_rules! parcels {
+    ($type:ident, $end:ident, $($field:ident),+) => {
+        #[derive(Clone, Default, Serialize, Deserialize)]
+        struct $end {
+            $(#[serde(default)] $field: u64,)+
+        }
+
+        #[derive(Clone, Default, Serialize, Deserialize, Stored)]
+        #[stored(name = "parcel", version = 1)]
+        struct $type {
+            from: $end,
+            to: $end,
+        }
+
+        #[treewarden::entity(name = "parcels", key = u64)]
+        impl $type {
+            pub fn set_from(&mut self, number: u64) {
+                self.from = $end { $($field: number,)+ };
+            }
+
+            pub fn set_to(&mut self, number: u64) {
+                self.to = $end { $($field: number,)+ };
+            }
+
+            pub fn send_back(&mut self) {
+                std::mem::swap(&mut self.from, &mut self.to);
+            }
+
+            pub fn numbers(&self) -> Vec<u64> {
+                vec![$(self.from.$field,)+ $(self.to.$field,)+]
+            }
+        }
+    };
+}
+
+parcels!(Parcel, End, street, floor);
+parcels!(EarlierParcel, EarlierEnd, street);
+
+#[test]
+fn each_write_is_compared_with_the_previous_one() {
+    simulate_days(async || {
+        let mut cluster = Cluster::start(1, release::<Parcel>).await.unwrap();
+        let parcel = entities::<Parcel>(&cluster).of(1);
+        parcel.set_from(1).await.unwrap();
+        parcel.set_to(2).await.unwrap();
+
+        let earlier = release::<EarlierParcel>;
+        deploy(&mut cluster, earlier).await.unwrap();
+        let parcel = entities::<EarlierParcel>(&cluster).of(1);
+        parcel.set_from(3).await.unwrap();
+        parcel.set_to(4).await.unwrap();
+        assert_eq!(parcel.send_back().await, Err(AskError::NotEncoded.into()));
+
+        deploy(&mut cluster, release::<Parcel>).await.unwrap();
+        let numbers = entities::<Parcel>(&cluster).of(1).numbers().await;
+        assert_eq!(numbers, Ok(vec![3, 1, 4, 2]));
+    });
+}
+
+/// A release whose view has the state of each user.
+fn with_view<E: DurableEntity<Event = E> + Stored + Clone>(
+    app: &mut App,
+) -> Result<Handles, Failure> {
+    let users = app.entities::<E>()?;
+    let view = app.view(&users, "all", |row, _, user: &E| *row = Some(user.clone()))?;
+    Ok(Box::new((users, view)))
+}
+
+#[test]
+fn row_of_a_view_keeps_its_unknown_fields() {
+    type Users<E> = (Entities<E>, View<E, E>);
+    simulate_days(async || {
+        let mut cluster = Cluster::start(1, with_view::<User>).await.unwrap();
+        let (users, view) = handles::<Users<User>>(&cluster);
+        users.of(7).set(registered(0)).await.unwrap();
+        view.caught_up().await.unwrap();
+
+        deploy(&mut cluster, with_view::<OtherUser>).await.unwrap();
+        let (users, view) = handles::<Users<OtherUser>>(&cluster);
+        users.of(7).visit().await.unwrap();
+        view.caught_up().await.unwrap();
+
+        deploy(&mut cluster, with_view::<User>).await.unwrap();
+        let (_, view) = handles::<Users<User>>(&cluster);
+        view.caught_up().await.unwrap();
+        assert_eq!(view.get(7).await.unwrap(), Some(registered(1)));
     });
 }
 

@@ -6,7 +6,6 @@ mod fields;
 mod indexes;
 mod outages;
 mod places;
-mod random;
 mod replacement;
 
 use std::any::Any;

@@ -9,13 +9,13 @@ use super::*;
 
 /// The mail provider.
 #[derive(Default)]
-pub(super) struct Outside {
-    pub(super) is_down: AtomicBool,
-    pub(super) received: Mutex<Vec<String>>,
+struct Outside {
+    is_down: AtomicBool,
+    received: Mutex<Vec<String>>,
 }
 
 impl Outside {
-    pub(super) fn send(&self, text: &str) -> Result<(), std::io::Error> {
+    fn send(&self, text: &str) -> Result<(), std::io::Error> {
         if self.is_down.load(Relaxed) {
             return Err(std::io::ErrorKind::ConnectionRefused.into());
         }
@@ -31,7 +31,7 @@ struct Invoice;
 
 #[derive(Serialize, Deserialize, Stored)]
 #[stored(name = "news", version = 1)]
-pub(super) struct News(pub(super) String);
+struct News(String);
 
 /// The kinds of work that the app retries.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -42,6 +42,24 @@ enum Work {
     Message,
     Request,
     Timer,
+    /// An activity whose key gets to the account in this way.
+    Indirect(Route),
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+enum Route {
+    /// A client has used the key before the activity.
+    AfterClient,
+    /// The activity calls a command, which uses the key.
+    Command,
+    /// The activity passes its own key to a command, which passes it on in a message.
+    Message,
+    /// A spawned task gets the activity's context.
+    TaskWithContext,
+    /// A spawned task gets a clone of a handle.
+    TaskWithHandle,
+    /// A spawned task gets only the activity's own key.
+    TaskWithKey,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize, Stored)]
@@ -59,7 +77,17 @@ impl Order {
             Work::Message => cx.send(charging),
             Work::Request => cx.request(charging, OrderClient::ended),
             Work::Timer => cx.timer("charge", SECOND, charging),
+            Work::Indirect(route) => cx.activity("charge", charge_by, route, OrderClient::ended),
         }
+    }
+
+    pub async fn charge_with(&self, cx: &mut Context<Self>, key: String) {
+        let charging = cx.of::<Account>(PAYER).add(-100);
+        charging.idempotency_key(key).await.unwrap();
+    }
+
+    pub fn pass_on(&self, cx: &mut Context<Self>, key: String) {
+        cx.send(cx.myself().charge_with(key));
     }
 
     pub async fn charge(&self, cx: &mut Context<Self>) {
@@ -80,7 +108,7 @@ impl Order {
 
 const PAYER: u64 = 1;
 
-pub(super) async fn charge(cx: ActivityContext, payer: u64) -> Result<(), ActivityError> {
+async fn charge(cx: ActivityContext, payer: u64) -> Result<(), ActivityError> {
     let charging = cx.of::<Account>(payer).add(-100);
     charging.idempotency_key(cx.idempotency_key()).await?;
     Ok(cx.resource::<Arc<Outside>>().send("receipt")?)
@@ -96,6 +124,33 @@ async fn charge_in_a_step(cx: ActivityContext, (): ()) -> Result<(), ActivityErr
     step.await
 }
 
+async fn charge_by(cx: ActivityContext, route: Route) -> Result<(), ActivityError> {
+    let outside = cx.resource::<Arc<Outside>>().clone();
+    let accounts = cx.resource::<Arc<Entities<Account>>>().clone();
+    let own_key = format!("charge/{}", cx.idempotency_key());
+    let charge = |payer: AccountClient, key: &str| payer.add(-100).idempotency_key(key);
+
+    match route {
+        Route::AfterClient => charge(cx.of::<Account>(PAYER), "order").await?,
+        Route::Command => cx.of::<Order>(8).charge_with("order".into()).await?,
+        Route::Message => cx.of::<Order>(8).pass_on(own_key).await?,
+        Route::TaskWithContext => {
+            let task = async move { charge(cx.of::<Account>(PAYER), "order").await };
+            tokio::spawn(task).await.unwrap()?;
+        }
+        Route::TaskWithHandle => {
+            let accounts = Entities::clone(&accounts);
+            let task = async move { charge(accounts.of(PAYER), "order").await };
+            tokio::spawn(task).await.unwrap()?;
+        }
+        Route::TaskWithKey => {
+            let task = async move { charge(accounts.of(PAYER), &own_key).await };
+            tokio::spawn(task).await.unwrap()?;
+        }
+    }
+    Ok(outside.send("receipt")?)
+}
+
 type Shop = (Entities<Order>, Entities<Account>);
 
 /// Starts a shop whose mail provider is down.
@@ -106,10 +161,12 @@ async fn start(builder: TestClusterBuilder) -> (Cluster, Arc<Outside>) {
     let cluster = builder.start(move |app| -> Result<Handles, Failure> {
         let accounts = app.entities::<Account>()?;
         app.provide(provided.clone());
+        app.provide(Arc::new(accounts.clone()));
 
         // The guides prescribe this option for a payment.
         let forever = ActivityOptions::new().retry_forever();
         app.activity_with("charge", forever.clone(), charge)?;
+        app.activity_with("charge-by", forever.clone(), charge_by)?;
         app.activity_with("charge-in-a-step", forever, charge_in_a_step)?;
 
         let outside = provided.clone();
@@ -145,12 +202,17 @@ fn kept_keys(cluster: &Cluster) -> f64 {
 /// could refresh its key. It is paused, or in the case of a delivery it is a dead letter.
 async fn check_charged_once(builder: TestClusterBuilder, work: Work) {
     let (mut cluster, outside) = start(builder).await;
-    let (orders, _) = handles::<Shop>(&cluster);
+    let (orders, accounts) = handles::<Shop>(&cluster);
+    if let Work::Indirect(Route::AfterClient) = work {
+        let charging = accounts.of(PAYER).add(-100);
+        charging.idempotency_key("order").await.unwrap();
+    }
     orders.of(7).pay(work).await.unwrap();
     sleep(5 * SECOND).await;
     let paused = match work {
         Work::Activity => "activity/charge",
         Work::Step => "activity/charge-in-a-step",
+        Work::Indirect(_) => "activity/charge-by",
         _ => "entities/orders",
     };
     act(&cluster, "app/test/deliveries", "pause", paused).await;
@@ -186,6 +248,57 @@ fn key_of_an_activity_is_kept_by_another_replica() {
     simulate_days(async || {
         let replicas = TestClusterBuilder::new(2).cluster_on_postgres(DATABASE);
         check_charged_once(replicas, Work::Activity).await;
+    });
+}
+
+/// Checks a route in a single process, and in a cluster.
+fn check_route(route: Route) {
+    let work = Work::Indirect(route);
+    simulate_days(async || check_charged_once(TestClusterBuilder::new(1), work).await);
+    simulate_days(async || {
+        let replicas = TestClusterBuilder::new(2).cluster_on_postgres(DATABASE);
+        check_charged_once(replicas, work).await;
+    });
+}
+
+#[test]
+fn key_is_kept_for_an_activity_that_was_not_its_first_user() {
+    check_route(Route::AfterClient);
+}
+
+#[test]
+fn key_is_kept_for_an_activity_whose_command_uses_it() {
+    check_route(Route::Command);
+}
+
+#[test]
+fn key_is_kept_for_an_activity_that_spawns_a_task() {
+    check_route(Route::TaskWithContext);
+    check_route(Route::TaskWithHandle);
+}
+
+#[test]
+fn own_key_of_an_activity_is_kept_on_any_route() {
+    check_route(Route::Message);
+    check_route(Route::TaskWithKey);
+}
+
+#[test]
+fn retrying_activity_keeps_no_key_for_other_callers() {
+    simulate_days(async || {
+        let (cluster, _) = start(TestClusterBuilder::new(1)).await;
+        let (orders, accounts) = handles::<Shop>(&cluster);
+        let payer = accounts.of(PAYER);
+        let charge = async || payer.add(-100).idempotency_key("order").await.unwrap();
+        charge().await;
+        let work = Work::Indirect(Route::AfterClient);
+        orders.of(7).pay(work).await.unwrap();
+
+        cluster.advance(3 * DAY).await;
+        assert_eq!(payer.balance().await, Ok(-100));
+        assert_eq!(kept_keys(&cluster), 1.0);
+        charge().await;
+        assert_eq!(payer.balance().await, Ok(-200));
     });
 }
 

@@ -43,7 +43,7 @@ fn encoded(value: &Value) -> Vec<u8> {
 fn written(version: u32, stored: &Value, next: &Value) -> Option<Value> {
     let (_, unknown) = Cart::decode_keeping("cart", version, &encoded(stored)).unwrap();
     let bytes = match unknown {
-        Some(unknown) => unknown.add_to(&encoded(next)).ok()?,
+        Some(unknown) => unknown.add_to(&encoded(next)).ok()?.0,
         None => encoded(next),
     };
     Some(cbor::decode(&bytes).unwrap())
@@ -89,9 +89,9 @@ fn unknown_field_returns_to_its_place_or_refuses_the_write() {
             json!({ "list": [line(1)] }),
             None,
         ),
-        // These fields are declared, empty or known.
+        // These fields are declared or known.
         (
-            json!({ "fax": 1, "b": null, "first": line(1), "list": [], "a": 1 }),
+            json!({ "fax": 1, "first": line(1), "list": [], "a": 1 }),
             json!({ "main": line(2) }),
             Some(json!({ "main": line(2), "a": 1 })),
         ),
@@ -109,6 +109,53 @@ fn unknown_field_returns_to_its_place_or_refuses_the_write() {
     assert_eq!(written(1, &noted(1), &next), None);
     let declared = json!({ "n": 1, "fax": 1 });
     assert_eq!(written(1, &declared, &next), Some(next));
+}
+
+#[test]
+fn unknown_field_without_a_value_is_kept() {
+    let stored = json!({ "limit": null, "list": [{ "n": 1, "note": null }] });
+    let next = json!({ "list": [{ "n": 1 }] });
+    assert_eq!(written(2, &stored, &next), Some(stored));
+}
+
+#[test]
+fn unknown_field_never_passes_to_another_owner() {
+    let line = |n: u32| json!({ "n": n });
+    let noted = |n: u32| json!({ "n": n, "note": [n] });
+
+    for (stored, next) in [
+        // Two values change places, with or without a further change.
+        (
+            json!({ "main": noted(1), "map": { "x": line(2) } }),
+            json!({ "main": line(2), "map": { "x": line(1) } }),
+        ),
+        (
+            json!({ "map": { "x": noted(1), "y": noted(2) } }),
+            json!({ "map": { "x": line(3), "y": line(4) } }),
+        ),
+        // The owner moves, and another value takes its place.
+        (
+            json!({ "main": noted(1) }),
+            json!({ "main": line(2), "list": [line(1)] }),
+        ),
+        // Either of the equal elements can be the one that was removed or added.
+        (
+            json!({ "list": [noted(1), line(1)] }),
+            json!({ "list": [line(1)] }),
+        ),
+        (
+            json!({ "list": [noted(1)] }),
+            json!({ "list": [line(1), line(1)] }),
+        ),
+    ] {
+        assert_eq!(written(2, &stored, &next), None, "{stored}");
+    }
+
+    // Equal elements that stay where they are keep their fields.
+    let stored = json!({ "list": [line(1), noted(1)] });
+    let next = json!({ "list": [line(1), line(1), line(2)] });
+    let expected = json!({ "list": [line(1), noted(1), line(2)] });
+    assert_eq!(written(2, &stored, &next), Some(expected));
 }
 
 #[derive(Default, Serialize, Deserialize, Stored)]
@@ -145,7 +192,7 @@ fn changed(stored: &Value, change: fn(&mut Order)) -> Option<Value> {
     change(&mut order);
     let mut bytes = Vec::new();
     cbor::encode(&order, &mut bytes).unwrap();
-    let merged = unknown.unwrap().add_to(&bytes).ok()?;
+    let (merged, _) = unknown.unwrap().add_to(&bytes).ok()?;
     Some(cbor::decode(&merged).unwrap())
 }
 

@@ -1,5 +1,6 @@
 //! A single process on PostgreSQL gives no stale answer once a second one has replaced it.
 
+use treewarden::runtime::AskError;
 use treewarden::testkit::NodeFault;
 
 use super::*;
@@ -52,6 +53,24 @@ fn replaced_process_gives_no_answer_and_is_not_ready() {
 
         sleep(MINUTE).await;
         assert_eq!(successor.node(0).0.of(7).balance().await, Ok(0));
+    });
+}
+
+#[test]
+fn replaced_process_exits_only_once_its_successor_is_gone() {
+    simulate_days(async || {
+        let replaced = with_an_account().await;
+        let mut successor = replace().await;
+        let has_exited = async || {
+            let (accounts, _) = replaced.node(0);
+            accounts.of(7).balance().await == Err(AskError::Dead.into())
+        };
+        sleep(10 * MINUTE).await;
+        assert!(!has_exited().await);
+
+        successor.kill(0);
+        sleep(MINUTE).await;
+        assert!(has_exited().await);
     });
 }
 

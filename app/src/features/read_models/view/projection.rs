@@ -58,12 +58,25 @@ impl<E: DurableEntity, Row: Stored> ViewTarget<E, Row> {
             return Ok(None);
         }
         let key = parse_key::<E>(key_text)?;
-        let mut row = before.map(RowData::decode).transpose()?;
+        let (mut row, unknown) = before.map(RowData::decode_keeping).transpose()?.unzip();
+        let mut unknown = unknown.flatten();
+        let mut with_unknown = None;
         for event in events {
             match event {
                 Change::Event(event) => (self.update)(&mut row, &key, event),
                 Change::Deleted => row = None,
             }
+
+            // Each event counts as one write, so that the size of a batch changes no result. The
+            // removal of a row removes its unknown fields.
+            with_unknown = None;
+            if let Some((row, fields)) = row.as_ref().zip(unknown.take()) {
+                let data = with_unknown.insert(RowData::encode(key_text, row)?);
+                unknown = Some(data.keep(&fields)?);
+            }
+        }
+        if with_unknown.is_some() {
+            return Ok(with_unknown);
         }
         row.map(|row| RowData::encode(key_text, &row)).transpose()
     }

@@ -137,6 +137,23 @@ pub fn decode_keeping<T: Serialize + DeserializeOwned>(
     Ok((value, ignored.unwrap_or_default()))
 }
 
+/// Decodes a stored value that is deleted after its use, such as the command of a timer.
+///
+/// # Errors
+///
+/// Fails if [`decode`] fails, or if `T` would ignore a field that is not `None`.
+pub fn decode_whole<T: Serialize + DeserializeOwned>(
+    bytes: &[u8],
+    name: &'static str,
+) -> Result<T, CodecError> {
+    let (value, unknown) = decode_keeping(bytes, name, &[])?;
+    unknown
+        .as_ref()
+        .map(UnknownFields::check_empty)
+        .transpose()?;
+    Ok(value)
+}
+
 fn find_ignored(
     name: &'static str,
     drops: &[&str],

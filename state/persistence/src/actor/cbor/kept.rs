@@ -7,12 +7,14 @@
 //! A field belongs to one variant of an enum, and may be the new name of a field that this release
 //! has. The map around it must therefore keep its keys and its tag.
 //!
-//! An accepted write keeps every place, so the fields of one recovery serve all later writes.
+//! A write is also refused if it may [move](super::owners) the owner of a field. Each write is
+//! compared with the previous one, because separate edits add up to what looks like a move.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::items::{Item, put_map_header};
+use super::owners::{self, Owner, Place};
 use super::unknown::{DigestOf, Verdicts, is_declared, path_part};
 use super::{CodecError, UnknownFields};
 use crate::abbreviated::Abbreviated;
@@ -83,14 +85,32 @@ pub(super) fn keep(
     if !verdicts.has_ignored() {
         return None;
     }
+    collect(name, drops, verdicts, [stored, current], digest_of)
+}
+
+fn collect(
+    name: &'static str,
+    drops: &[&str],
+    verdicts: &Verdicts<'_>,
+    [stored, current]: [&[u8]; 2],
+    digest_of: DigestOf,
+) -> Option<UnknownFields> {
     let mut collector = Collector {
         drops,
         verdicts,
         path: Vec::new(),
+        place: Place::new(),
+        owners: Vec::new(),
     };
     let kept = collector.collect(Item(stored), Item(current))?;
+    let owners = collector.owners;
+    let previous = current.to_vec();
 
-    Some(UnknownFields::new(move |encoded| {
+    let add = move |encoded: &[u8]| {
+        if let Some(field) = owners::moved(&owners, [Item(&previous), Item(encoded)]) {
+            return Err(would_lose(name, field));
+        }
+
         let mut merged = Merged::default();
         let adding = kept.add_to(Item(encoded), &mut merged);
         adding.map_err(|field| would_lose(name, field))?;
@@ -105,13 +125,19 @@ pub(super) fn keep(
         if found.is_none() || (found != expected && digest_of(encoded) == expected) {
             return Err(would_lose(name, &kept.example));
         }
-        Ok(merged.bytes)
-    }))
+
+        // Without verdicts, each field that `encoded` lacks counts as ignored.
+        let written = [&merged.bytes[..], encoded];
+        let next = collect(name, &[], &Verdicts::default(), written, digest_of);
+        let next = next.expect("the merged encoding has the unknown fields");
+        Ok((merged.bytes, next))
+    };
+    Some(UnknownFields::new(verdicts.with_value.clone(), add))
 }
 
 /// Returns unknown fields that no later encoding can take.
 pub(super) fn without_place(name: &'static str, field: String) -> UnknownFields {
-    UnknownFields::new(move |_| Err(would_lose(name, &field)))
+    UnknownFields::new(Some(field.clone()), move |_| Err(would_lose(name, &field)))
 }
 
 fn would_lose(name: &str, field: &str) -> CodecError {
@@ -127,6 +153,8 @@ struct Collector<'a> {
     drops: &'a [&'a str],
     verdicts: &'a Verdicts<'a>,
     path: Vec<&'a str>,
+    place: Place,
+    owners: Vec<Owner>,
 }
 
 impl<'a> Collector<'a> {
@@ -151,14 +179,16 @@ impl<'a> Collector<'a> {
         for (key, value) in stored.entries() {
             let counterpart = known.get(&key).copied();
             self.path.push(path_part(key, count, counterpart.is_some()));
+            self.place.extend_from_slice(key.0);
             let nested = match counterpart {
                 Some(counterpart) => self.collect(value, counterpart),
-                None if value.is_null() || is_declared(&self.path, self.drops) => None,
+                None if is_declared(&self.path, self.drops) => None,
                 None if self.verdicts.is_ignored(&self.path) => {
                     example.get_or_insert_with(|| self.path.join("."));
                     fields.push((key.0.to_vec(), value.0.to_vec()));
                     None
                 }
+                None if value.is_null() => None,
                 // The entry was read through an alias, and is written under another name.
                 None => {
                     has_alias = true;
@@ -170,6 +200,7 @@ impl<'a> Collector<'a> {
                 }
             };
             self.path.pop();
+            self.place.truncate(self.place.len() - key.0.len());
 
             if let Some(nested) = nested {
                 example.get_or_insert_with(|| nested.example.clone());
@@ -178,6 +209,8 @@ impl<'a> Collector<'a> {
         }
 
         let example = example?;
+        let owner = Owner::new(current, self.place.clone(), example.clone());
+        self.owners.push(owner);
 
         let stored_keys: BTreeSet<_> = stored.entries().map(|(key, _)| key).collect();
         let with_default = |(key, value): (Item<'_>, Item<'_>)| {
@@ -292,25 +325,39 @@ fn add_to_list<'k>(
     list: Item<'_>,
     into: &mut Merged,
 ) -> Result<(), &'k str> {
-    // Elements with equal content are matched in their order.
-    let mut unmatched = BTreeMap::<_, VecDeque<_>>::new();
-    for (content, kept) in elements {
-        unmatched.entry(content).or_default().push_back(kept);
+    let contents: Vec<_> = list.children().map(Item::canonical).collect();
+    let before = positions(elements.iter().map(|(content, _)| content));
+    let after = positions(contents.iter());
+
+    // An element with unique content can move. Equal elements differ only in their positions, so
+    // all of them must stay where they are.
+    let mut kept_at = BTreeMap::new();
+    for (position, (content, kept)) in elements.iter().enumerate() {
+        let Some(kept) = kept else { continue };
+        let target = match (&before[content][..], after.get(content).map(Vec::as_slice)) {
+            ([_], Some(&[moved])) => moved,
+            (equal, Some(found)) if equal == found => position,
+            _ => return Err(&kept.example),
+        };
+        kept_at.insert(target, kept);
     }
 
     let (start, end) = list.delimiters();
     into.bytes.extend_from_slice(start);
-    for element in list.children() {
-        let equal = unmatched.get_mut(&element.canonical());
-        match equal.and_then(VecDeque::pop_front) {
-            Some(Some(kept)) => kept.add_to(element, into)?,
-            _ => into.bytes.extend_from_slice(element.0),
+    for (position, element) in list.children().enumerate() {
+        match kept_at.get(&position) {
+            Some(kept) => kept.add_to(element, into)?,
+            None => into.bytes.extend_from_slice(element.0),
         }
     }
     into.bytes.extend_from_slice(end);
+    Ok(())
+}
 
-    match unmatched.into_values().flatten().flatten().next() {
-        Some(kept) => Err(&kept.example),
-        None => Ok(()),
+fn positions<'c>(contents: impl Iterator<Item = &'c Vec<u8>>) -> BTreeMap<&'c Vec<u8>, Vec<usize>> {
+    let mut positions = BTreeMap::<_, Vec<_>>::new();
+    for (position, content) in contents.enumerate() {
+        positions.entry(content).or_default().push(position);
     }
+    positions
 }

@@ -32,6 +32,7 @@ pub mod internal;
 mod items;
 mod kept;
 mod nesting;
+mod owners;
 mod path;
 mod unknown;
 

@@ -80,6 +80,8 @@ pub(super) type DigestOf = fn(&[u8]) -> Option<u64>;
 pub(super) struct Verdicts<'a> {
     ignored: Vec<Vec<&'a str>>,
     read: Vec<Vec<&'a str>>,
+    /// The path of an ignored field that is not `None`.
+    pub(super) with_value: Option<String>,
 }
 
 impl Verdicts<'_> {
@@ -144,7 +146,11 @@ pub(super) fn check<'a>(
         let is_ignored = probed
             .is_some_and(|digest| expected.get_or_insert_with(stable).unwrap_or(digest) == digest);
         if is_ignored {
-            report(name, &suspect.path);
+            // A release that adds an `Option` would otherwise cause a warning for every value.
+            if !suspect.value.is_null() {
+                report(name, &suspect.path);
+                verdicts.with_value = Some(suspect.path.join("."));
+            }
             verdicts.ignored.push(suspect.path);
         } else {
             verdicts.read.push(suspect.path.clone());
@@ -189,8 +195,6 @@ impl<'a> Search<'a> {
                 .push(path_part(key, entries.len(), other.is_some()));
             match other {
                 Some(other) => self.compare(value, other),
-                // An empty optional field has nothing to lose.
-                None if value.is_null() => {}
                 None => self.suspect(value, &others),
             }
             self.path.pop();
@@ -199,6 +203,11 @@ impl<'a> Search<'a> {
 
     fn suspect(&mut self, value: Item<'a>, added: &BTreeMap<Item<'a>, Item<'a>>) {
         let suspects = &mut self.suspects;
+
+        // One probe decides for all fields with one path, and it prefers a field with a value.
+        if !value.is_null() {
+            suspects.retain(|suspect| !suspect.value.is_null() || suspect.path != self.path);
+        }
         if suspects.len() < PROBES_MAX && suspects.iter().all(|suspect| suspect.path != self.path) {
             let added = added.values().copied();
             let renamed = added.min_by_key(|candidate| candidate.0.len().abs_diff(value.0.len()));

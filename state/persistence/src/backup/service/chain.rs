@@ -136,6 +136,19 @@ impl ServiceBackup {
         self.newest().1.part_ids().map(|id| &*id.stores).collect()
     }
 
+    /// Returns the entity types that have journals in the backup. Not part of the public API.
+    #[doc(hidden)]
+    pub async fn entity_types(&self) -> Result<BTreeSet<String>> {
+        let mut types = BTreeSet::new();
+        for part in 0..self.newest().1.parts.len() {
+            let journals = self.fold(part).await?;
+            let of_entities = journals.keys().filter(|name| !name.starts_with('$'));
+            let names = of_entities.filter_map(|name| name.split_once('/'));
+            types.extend(names.map(|(name, _)| name.to_owned()));
+        }
+        Ok(types)
+    }
+
     /// Reads all of the backup and verifies its checksums. `progress` gets the number of bytes
     /// that have been verified.
     ///

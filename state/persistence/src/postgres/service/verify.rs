@@ -440,7 +440,9 @@ impl Service {
         let Some(condition) = &guard.instance else {
             let is_current = self.link.schema.format(client).await? == Some(Format::One);
             if is_current {
-                self.check_for_successor(tables.right_of_format_1().await?, started);
+                // Without a record, a successor cannot show that it is running.
+                let is_silent = true;
+                self.check_for_successor(tables.right_of_format_1().await?, is_silent, started);
             }
             return Ok(is_current);
         };
@@ -456,16 +458,24 @@ impl Service {
         let Some(record) = record.filter(|right| right.stamp == guard.timeline) else {
             return Ok(false);
         };
-        // A cluster that contends for the schema has made the epoch odd. Making it even shows that
-        // the owner is still running, which prevents the takeover.
-        if record.epoch % 2 == 1 {
-            tables.answer_challenge().await?;
+
+        // A cluster that contends for the schema makes the epoch odd, and so does a process that has
+        // been replaced. Making it even shows that the owner is still running.
+        let is_challenged = record.epoch % 2 == 1;
+        let found = rights.get("").copied();
+        match (
+            self.check_for_successor(found, is_challenged, started),
+            is_challenged,
+        ) {
+            (false, true) => tables.answer_challenge().await?,
+            (true, false) => drop(tables.challenge().await?),
+            _ => {}
         }
 
-        self.check_for_successor(rights.get("").copied(), started);
         for ((name, claim), epoch_before_query) in claims.iter().zip(epochs) {
             // A single process exits when it is fenced. If it did so while idle, its restart would
-            // fence its successor during a deployment. It therefore only stops its replies.
+            // fence its successor during a deployment. It therefore only stops its replies, for as long
+            // as that successor runs.
             if name.is_empty() {
                 continue;
             }
@@ -484,15 +494,16 @@ impl Service {
         Ok(true)
     }
 
-    /// Records whether another process has claimed the store of a single process. `found` is the
-    /// right of that store, from a query that was sent after `started`.
-    fn check_for_successor(&self, found: Option<Right>, started: Instant) {
+    /// Records and returns whether another process has claimed the store of a single process.
+    /// `found` is the right of that store, from a query that was sent after `started`.
+    fn check_for_successor(&self, found: Option<Right>, is_silent: bool, started: Instant) -> bool {
         let mut state = self.state.locked();
-        if let Some(own) = state.own_claim {
-            let has_successor = found.is_some_and(|found| found.succeeds(own));
-            state
-                .status
-                .note_successor(has_successor, started.into_std());
-        }
+        let Some(own) = state.own_claim else {
+            return false;
+        };
+        let has_successor = found.is_some_and(|found| found.succeeds(own));
+        let status = &mut state.status;
+        status.note_successor(has_successor, is_silent, started.into_std());
+        has_successor
     }
 }

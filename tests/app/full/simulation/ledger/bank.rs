@@ -14,6 +14,7 @@ use treewarden::testkit::Simulation;
 
 use super::super::reply_versions::Release;
 use super::cards::{Cards, cards};
+use super::shop::Shop;
 
 pub(super) const ACCOUNTS: usize = 8;
 /// The tally that a schedule increments.
@@ -287,6 +288,8 @@ pub(super) struct Bank {
     pub(super) by_balance: Index<Account, Tally, i64>,
     pub(super) cards: Cards,
     pub(super) prices: Release,
+    /// The last deploys of a run add it.
+    pub(super) shop: Option<Shop>,
     pub(super) admin: Admin,
     pub(super) system: System,
     /// It stops rising when the process would not respond to a health probe.
@@ -294,6 +297,19 @@ pub(super) struct Bank {
 }
 
 pub(super) fn bank(
+    deliveries: Deliveries,
+    prices: fn(&mut App) -> Result<Release, Failure>,
+) -> impl Fn(&mut App) -> Result<Bank, Failure> {
+    let build = bank_without_schedule(deliveries, prices);
+    move |app| {
+        let bank = build(app)?;
+        let schedule = Schedule::cron("*/10 * * * * *", "UTC")?;
+        app.schedule("audit", &schedule, bank.tallies.of(AUDITS).audit())?;
+        Ok(bank)
+    }
+}
+
+pub(super) fn bank_without_schedule(
     deliveries: Deliveries,
     prices: fn(&mut App) -> Result<Release, Failure>,
 ) -> impl Fn(&mut App) -> Result<Bank, Failure> {
@@ -336,11 +352,6 @@ pub(super) fn bank(
             Ok(())
         })?;
         let tallies = app.entities_with::<Tally>(EntityOptions::new().idle_after(tally_idle))?;
-        app.schedule(
-            "audit",
-            &Schedule::cron("*/10 * * * * *", "UTC")?,
-            tallies.of(AUDITS).audit(),
-        )?;
         let heartbeats = Arc::<AtomicU64>::default();
         tokio::spawn(beat(heartbeats.clone()));
         tokio::spawn(operate(app.system().clone(), app.admin()));
@@ -351,6 +362,7 @@ pub(super) fn bank(
             balances,
             cards: cards(app)?,
             prices: prices(app)?,
+            shop: None,
             admin: app.admin(),
             system: app.system().clone(),
             heartbeats,

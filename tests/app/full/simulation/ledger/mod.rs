@@ -6,6 +6,7 @@
 //!   A call that races with a deletion takes effect either before or after it.
 //!   A reply precedes the later messages of its sender, and no call starts after its deadline.
 //! - Each run also checks one of the [duties]: bulk operations, fairness, broadcasts and rollouts.
+//! - Each run ends with the [shop]: failing commands, a rollback, and an outage of days.
 //! - Half of the runs have no setting but their storage. The others take backups, and most of them
 //!   upgrade their formats during the faults. An operator pauses work in half of all runs.
 //! - Liveness: the healthy nodes serve every account, although the fault of another node lasts. An
@@ -18,6 +19,7 @@ mod cards;
 mod clients;
 mod duties;
 mod episodes;
+mod shop;
 mod subscribers;
 
 use std::collections::BTreeSet;
@@ -67,7 +69,8 @@ fn faults() -> Duration {
 pub(super) fn seeds(count: u64) -> Simulation {
     let mut ranges = [8, 8, 8, 16].repeat(8);
     (ranges[15], ranges[31]) = (32, 256);
-    Simulation::new().seeds(count).ranges(&ranges)
+    let simulation = Simulation::new().time_limit(Duration::from_hours(100));
+    simulation.seeds(count).ranges(&ranges)
 }
 
 #[test]
@@ -268,17 +271,20 @@ pub(super) async fn run(nodes: usize, storage: Storage) {
     }
     check_schedule(&mut cluster).await;
     check_distant_timers(&mut cluster).await;
+    let ids = Archive::at(backups.path()).list().await.unwrap();
+    shop::run(&mut cluster, &deliveries).await;
     drop(cluster);
 
     // Without settings, an app takes no backups.
     if !has_settings {
         return;
     }
-    let ids = Archive::at(backups.path()).list().await.unwrap();
-    assert!(!ids.is_empty(), "no backup has been taken");
-    Simulation::note("restoring the newest backup");
-    let restored = TestClusterBuilder::new(1)
-        .configure(move |config| config.restore_from(backups.path()).index_cache_kib(cache));
+    let id = ids.into_iter().max().expect("a backup has been taken");
+    Simulation::note("restoring the last backup before the shop");
+    let restored = TestClusterBuilder::new(1).configure(move |config| {
+        let config = config.restore_from(backups.path()).restore_id(&id);
+        config.index_cache_kib(cache)
+    });
     let mut restored = restored
         .start(bank(Deliveries::default(), Release::first))
         .await
