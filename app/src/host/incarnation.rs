@@ -62,7 +62,7 @@ pub(super) fn read_origin(
         return Err(Refusal::late());
     }
 
-    let retrier = (origin.as_ref()).and_then(|origin| Retrier::of_command(origin, entity.key()));
+    let retrier = origin.as_ref().and_then(|it| it.retrier(entity.key()));
     origin.take_if(|origin| matches!(origin, Origin::Attempt(attempt) if attempt.is_single));
     Ok((origin, retrier))
 }

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CallAttempt, CauseId, Cron, Lineage, Progress, Retrier, Trace};
+use super::{CallAttempt, CauseId, Cron, Lineage, Progress, RetriedWork, Retrier, Trace};
+use crate::base::Range;
 
 /// Why a command must take effect only once. It travels with the request as CBOR. A later version
 /// can add fields, and a node refuses a variant that it does not know.
@@ -94,6 +95,21 @@ impl Origin {
     /// Returns whether the request is recorded even if its handler has no effects.
     pub(crate) fn is_always_recorded(&self) -> bool {
         !matches!(self, Self::Attempt(attempt) if !attempt.supersedes)
+    }
+
+    /// Returns the work that runs the command again after a failure. `key` is that of its entity.
+    pub(crate) fn retrier(&self, key: &String) -> Option<Retrier> {
+        let (range, work) = match self {
+            Self::Call { retrier, .. } => return *retrier,
+            Self::Attempt(attempt) => return attempt.retrier,
+            Self::Message(sent) | Self::Pipelined(sent, _) => {
+                (Range(sent.from), RetriedWork::Message(sent.id))
+            }
+            Self::Timer { id, .. } => (Range::of(key), RetriedWork::Timer(*id)),
+            Self::Tick(tick) => (Range::of(key), RetriedWork::Timer(tick.id)),
+            Self::Report { .. } | Self::Declared { .. } => return None,
+        };
+        Some(Retrier { range, work })
     }
 
     pub(crate) fn trace(&self) -> Option<Trace> {

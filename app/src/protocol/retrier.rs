@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Origin;
 use crate::base::Range;
 
 /// Work that the app retries, for any length of time. The idempotency keys of its calls do not
@@ -28,21 +27,6 @@ pub(crate) enum RetriedWork {
 }
 
 impl Retrier {
-    /// Returns the work that runs a command again after a failure. `key` is that of its entity.
-    pub(crate) fn of_command(origin: &Origin, key: &String) -> Option<Self> {
-        let (range, work) = match origin {
-            Origin::Call { retrier, .. } => return *retrier,
-            Origin::Attempt(attempt) => return attempt.retrier,
-            Origin::Message(sent) | Origin::Pipelined(sent, _) => {
-                (Range(sent.from), RetriedWork::Message(sent.id))
-            }
-            Origin::Timer { id, .. } => (Range::of(key), RetriedWork::Timer(*id)),
-            Origin::Tick(tick) => (Range::of(key), RetriedWork::Timer(tick.id)),
-            Origin::Report { .. } | Origin::Declared { .. } => return None,
-        };
-        Some(Self { range, work })
-    }
-
     /// Returns the activity with this key. `entity` is `type/key`.
     pub(crate) fn of_activity(entity: &str, key: u128) -> Self {
         let (_, entity_key) = entity.split_once('/').unwrap_or_default();
