@@ -5,11 +5,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use treewarden_base::env::PerProcess;
 use treewarden_runtime::{Actor, ActorRef, System};
 
-pub use crate::groups::calls::hints::KeyLocation;
+pub use crate::groups::calls::hints::{KeyLocation, Moving, SelfCall};
 pub use crate::groups::calls::keyed::{
     BUCKET_PREFIX, BUCKETS, DroppedAsk, KeyedCall, OpenReplies, Turn, bucket_name, bucket_of,
     dropped_ask_target, full_name, shortened, turn_target,
 };
+pub use crate::groups::calls::named::reception_group;
 pub use crate::server::{Server, Serving};
 
 /// Spawns one of Treewarden's own actors at the path `/$NAME#NUMBER`.

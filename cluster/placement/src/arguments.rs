@@ -1,7 +1,11 @@
 //! The arguments of a placed child on the wire.
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use treewarden_runtime::wire::codec::{self, named};
+use treewarden_cluster::Node;
+use treewarden_runtime::wire::{
+    EnteredSite,
+    codec::{self, named},
+};
 
 /// Arguments in each encoding that supports them. At least one does.
 ///
@@ -13,7 +17,17 @@ pub(super) struct Arguments {
     postcard: Option<Vec<u8>>,
 }
 
+/// Lets the arguments contain references to actors, until the result is dropped.
+pub(super) fn enter_site(node: &Node) -> Option<EnteredSite> {
+    Some(node.links().weak().upgrade()?.site().enter())
+}
+
 impl Arguments {
+    pub(super) fn encode_on(node: &Node, arguments: &impl Serialize) -> Result<Self, String> {
+        let _site = enter_site(node);
+        Self::encode(arguments)
+    }
+
     pub(super) fn encode(arguments: &impl Serialize) -> Result<Self, String> {
         match (named::to_vec(arguments), codec::to_vec(arguments)) {
             (Err(error), Err(_)) => Err(error.to_string()),

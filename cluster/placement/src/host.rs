@@ -629,7 +629,10 @@ impl Books {
         let failed = |reason: String| Refusal::Failed { reason };
 
         // Without a reply, a controller would take the start for pending, and keep repeating it.
-        let make = AssertUnwindSafe(|| (kind.make)(&start.id, &start.arguments));
+        let make = AssertUnwindSafe(|| {
+            let _site = crate::arguments::enter_site(node);
+            (kind.make)(&start.id, &start.arguments)
+        });
         let made = catch_unwind(make).map_err(|_| {
             failed(format!(
                 "the function of the kind {:?} panicked",

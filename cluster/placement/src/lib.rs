@@ -50,6 +50,7 @@
 
 mod arguments;
 mod deadlines;
+mod handover;
 mod host;
 #[cfg(test)]
 mod host_tests;
@@ -72,6 +73,7 @@ mod succession;
 mod terms;
 mod upkeep;
 
+pub use handover::{Handoff, Origin, Start};
 pub use host::{Refusal, host};
 pub use keeper::{Item, KeeperConfig, keeper};
 pub use kinds::Kinds;
@@ -81,7 +83,3 @@ pub use plan::Pace;
 #[doc(hidden)]
 pub use plan::{Assignment, Command, Planner, Site, Standing, Wanted};
 pub use upkeep::{cordon, drain, uncordon};
-
-/// How long the handover of a singleton or a key waits for tasks once the actor has finished its
-/// calls. An actor that polls must not use up the time of the actors that wait for its successor.
-const HANDOVER_TASK_TIME: std::time::Duration = std::time::Duration::from_secs(2);

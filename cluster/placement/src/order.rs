@@ -76,8 +76,8 @@ pub async fn start<M: RemoteMessage>(
     arguments: &impl Serialize,
     limit: Duration,
 ) -> Result<RemoteRef<M>, StartError> {
-    let arguments =
-        Arguments::encode(arguments).map_err(|error| StartError::Arguments { error })?;
+    let arguments = Arguments::encode_on(node, arguments);
+    let arguments = arguments.map_err(|error| StartError::Arguments { error })?;
     let start = Start {
         kind: kind.to_owned(),
         id: id.to_owned(),

@@ -11,7 +11,7 @@ use std::sync::{
 
 use treewarden_cluster::{
     Node,
-    membership::{Candidacy, MemberInfo, NodeId, State},
+    membership::{Candidacy, MemberInfo, NodeId},
     singleton::SingletonElection,
 };
 use treewarden_supervisor::TaskContext;
@@ -35,21 +35,18 @@ impl Succession {
 
     fn new(node: &Arc<Node>, name: &str, role: Option<&str>, is_stopped: Arc<AtomicBool>) -> Self {
         let is_stopping = Arc::new(AtomicBool::new(false));
-        let singleton = Candidacy::hash(name);
+        let provider = name.to_owned();
         let role = role.map(str::to_owned);
 
         // The node owns this function.
         let weak = Arc::downgrade(node);
         let for_hint = is_stopping.clone();
-        let is_deserted = move |retiring: Option<&NodeId>| {
-            let is_successor = |member: MemberInfo| {
-                Some(&member.id) != retiring && is_candidate(member, singleton, role.as_ref())
-            };
+        let is_deserted = move || {
             weak.upgrade().is_some_and(|node| {
                 let steps_down = for_hint.load(Ordering::Relaxed)
                     || is_stopped.load(Ordering::Relaxed)
                     || node.is_leaving();
-                steps_down && !node.members().into_iter().any(is_successor)
+                steps_down && candidates(&node, &provider, role.as_ref()).is_empty()
             })
         };
         let groups = node.groups();
@@ -63,10 +60,38 @@ impl Succession {
     }
 }
 
-fn is_candidate(member: MemberInfo, singleton: u32, role: Option<&String>) -> bool {
-    // A member that does not publish its candidacies counts as a candidate.
-    let candidacies = Candidacy::all_of(&member.record);
-    candidacies.is_none_or(|mut all| all.any(|one| one.singleton == singleton))
-        && matches!(member.state, State::Alive | State::Suspect)
-        && role.is_none_or(|role| member.record.metadata.roles.contains(role))
+/// Returns the other members that can take over the singleton `name`, oldest first.
+pub(crate) fn candidates(node: &Node, name: &str, role: Option<&String>) -> Vec<NodeId> {
+    let singleton = Candidacy::hash(name);
+    let is_candidate = |member: &MemberInfo| {
+        let is_listed = match Candidacy::all_of(&member.record) {
+            Some(mut all) => all.any(|one| one.singleton == singleton),
+            // A node that does not publish its candidacies counts as a candidate.
+            None => member.record.metadata.stream_addr.is_some(),
+        };
+        is_listed
+            && member.state.is_reachable()
+            && role.is_none_or(|role| member.record.metadata.roles.contains(role))
+    };
+
+    let members = node.members().into_iter().filter(is_candidate);
+    let mut candidates = Vec::from_iter(members.map(|member| member.id));
+    candidates.sort_by_key(|id| id.boot);
+    candidates
+}
+
+/// Waits until none of the [`candidates`] is one that `is_wanted` accepts, or this node has no links.
+pub(crate) async fn until_no_candidate(
+    node: &Node,
+    name: &str,
+    role: Option<&String>,
+    is_wanted: &(dyn Fn(&NodeId) -> bool + Sync),
+) {
+    let mut events = node.events();
+    while !node.agent().metadata().is_cut_off()
+        && candidates(node, name, role).iter().any(is_wanted)
+        && events.next().await.is_some()
+    {
+        events.skip_waiting();
+    }
 }

@@ -187,12 +187,6 @@ impl LinkCounters {
         self.link_changes.fetch_add(1, Ordering::Release);
     }
 
-    /// Counts a tell that was accepted outside of a link, and has not reached one.
-    #[doc(hidden)]
-    pub fn note_unsent(&self) {
-        self.add(LinkCount::MessagesUnsent, 1);
-    }
-
     pub(crate) fn add(&self, what: LinkCount, by: u64) {
         self.counts[what as usize].fetch_add(by, Ordering::Relaxed);
         if let Some(listener) = self.listener.get() {

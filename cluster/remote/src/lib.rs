@@ -33,6 +33,8 @@
 //! or its deadline passes.
 //!
 #![doc = include_str!("../docs/guide.md")]
+//!
+#![doc = include_str!("../docs/messages.md")]
 #![cfg_attr(
     test,
     allow(clippy::disallowed_methods, reason = "tests spawn as programs do")
@@ -88,4 +90,4 @@ pub use outbound::peer::Awaiting;
 pub use reference::acknowledged::{DeliveryError, RemoteDelivery};
 pub use reference::{RemoteAsk, RemoteRef, RemoteTell};
 #[doc(hidden)]
-pub use reference::{link_wait::LinkWait, repeatable};
+pub use reference::{link_wait::LinkWait, packed::Packed, repeatable};

@@ -240,7 +240,7 @@ thread_local! {
 }
 
 fn export(sink: ReplySink) -> u64 {
-    let number = next_number();
+    let number = next_number() | wire::export_mark();
     let sink = Sink {
         sink: Some(sink),
         note: None,

@@ -115,6 +115,7 @@ pub use monitoring::protection;
 pub use actor::Actor;
 pub use actor::ask::Ask;
 pub use actor::blocking::{BlockingAskError, BlockingTellError};
+pub use actor::cell::moving::StopCause;
 pub use actor::context::{Context, Init};
 pub use actor::failure_handle::FailureHandle;
 pub use actor::monitor::{Monitor, MonitorEvent, MonitorHandle, Monitorable};

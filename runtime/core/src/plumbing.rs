@@ -72,8 +72,8 @@ pub use crate::actor::deadlock::on_behalf_of_caller;
 /// The waits that leave a system, for the search for deadlocks across nodes.
 pub mod waits {
     pub use crate::actor::deadlock::external::{
-        Caller, Code, Describe, Ending, ExternalWait, FoundWait, IndirectWait, Inspected,
-        Reporting, Subject, with_waiting_senders,
+        Describe, Ending, ExternalWait, FoundWait, IndirectWait, Inspected, Reporting, Subject,
+        with_waiting_senders,
     };
 }
 

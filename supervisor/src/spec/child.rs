@@ -137,6 +137,12 @@ impl Child {
         }
     }
 
+    /// Returns the policies of the child.
+    #[doc(hidden)]
+    pub fn spec(&self) -> &ChildSpec {
+        &self.spec
+    }
+
     /// Sets when the child is restarted. By default, it is always restarted.
     pub fn restart(mut self, restart: Restart) -> Self {
         self.spec.restart = restart;

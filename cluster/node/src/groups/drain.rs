@@ -37,9 +37,6 @@ use crate::{
 /// The group of the actors that are draining or stopped, but keep their names and groups.
 pub(super) const STOPPED: &str = "~stopped";
 
-/// The group of the singletons that have withdrawn their names, and are not gone yet.
-pub(super) const RETIRING: &str = "~retiring";
-
 /// The member of [`STOPPED`] that stands for all actors of its node.
 pub(super) const WHOLE_NODE: &str = "*";
 
@@ -79,20 +76,8 @@ struct Flush {
     version: u64,
     /// The exposed names of the actor, or `None` for all actors.
     names: Option<Vec<String>>,
-    extent: Extent,
+    awaiting: Awaiting,
     confirmed: Reply<()>,
-}
-
-/// What a member waits for before it confirms a [`Flush`].
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-enum Extent {
-    /// The messages that its links have accepted are in their mailboxes.
-    Arrival,
-    /// Like `Arrival`, and their asks have ended.
-    Replies,
-    /// Like `Arrival`, after it has sent the buffered tells that go to a singleton without a
-    /// successor. It sends that singleton no further ones.
-    Buffers,
 }
 
 impl RemoteMessage for Request {
@@ -173,7 +158,8 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
 
     let deliver = async {
         let names = request.names.as_deref();
-        deliver_accepted(&directory, &links, &request.node, names, request.extent).await;
+        let awaiting = request.awaiting;
+        links.deliver_accepted(&request.node, names, awaiting).await;
         drop(links);
         request.confirmed.send(());
     };
@@ -189,32 +175,6 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
         while is_leaving() && watch.changed().await.is_some() {}
     };
     tokio::join!(biased; deliver, follow_leave);
-}
-
-/// Delivers what this node has accepted for the actors of `node` with these names.
-async fn deliver_accepted(
-    directory: &Arc<Directory>,
-    links: &LinksShared,
-    node: &NodeId,
-    names: Option<&[String]>,
-    extent: Extent,
-) {
-    if extent == Extent::Buffers {
-        let groups = ClusterGroups::new(directory.clone());
-        for target in names.unwrap_or_default() {
-            let old_holder = Address {
-                node: node.clone(),
-                target: target.clone(),
-            };
-            directory.buffers.finish_for(&groups, &old_holder).await;
-        }
-    }
-
-    let awaiting = match extent {
-        Extent::Arrival | Extent::Buffers => Awaiting::Arrival,
-        Extent::Replies => Awaiting::Replies,
-    };
-    links.deliver_accepted(node, names, awaiting).await;
 }
 
 /// Returns whether the actor's node confirms that it holds `name` and is not stopping.
@@ -251,19 +211,19 @@ pub(super) fn is_serving<'a>(
 
 /// Waits until every reachable node has confirmed its messages to the local actors with these
 /// names, or with `None` to all of them. The caller must limit the time.
-async fn flush(directory: &Arc<Directory>, names: Option<Vec<String>>, extent: Extent) {
+async fn flush(directory: &Arc<Directory>, names: Option<Vec<String>>, awaiting: Awaiting) {
     let Some(links) = directory.links() else {
         return;
     };
     let mut members: Vec<_> = directory.with(|state| state.replica.reachable().cloned().collect());
     members.retain(|member| links.has_links(member));
     let names = names.as_deref();
-    let of_member = |member| flush_member(directory, &links, member, names, extent);
+    let of_member = |member| flush_member(directory, &links, member, names, awaiting);
 
     // This node can reach its own actors through a link too.
     let me = links.id();
     let of_members = join_all(members.iter().map(of_member));
-    let of_this_node = deliver_accepted(directory, &links, &me, names, extent);
+    let of_this_node = links.deliver_accepted(&me, names, awaiting);
     tokio::join!(of_members, of_this_node);
 
     // A node that is down confirms nothing, but its link may not have ended yet.
@@ -275,7 +235,7 @@ async fn flush_member(
     links: &Arc<LinksShared>,
     member: &NodeId,
     names: Option<&[String]>,
-    extent: Extent,
+    awaiting: Awaiting,
 ) {
     let is_reachable = || directory.with(|state| state.replica.is_reachable(member));
     loop {
@@ -287,7 +247,7 @@ async fn flush_member(
                 node,
                 version,
                 names: names.map(<[String]>::to_vec),
-                extent,
+                awaiting,
                 confirmed,
             })
         });
@@ -329,7 +289,7 @@ async fn flush_in_time(
 ) {
     tokio::select! {
         biased;
-        () = flush(directory, names.clone(), Extent::Arrival) => {}
+        () = flush(directory, names.clone(), Awaiting::Arrival) => {}
         () = until_overdue(is_busy) => tracing::warn!(
             ?names,
             "a stop continues although another node has not confirmed its messages within \
@@ -401,11 +361,8 @@ pub(super) async fn follow(
 pub(crate) struct Leaving(Arc<Directory>);
 
 impl Leaving {
-    /// Sends this node's buffered tells, announces that it leaves, and waits for the messages that
-    /// others have accepted.
+    /// Announces that this node leaves, and waits for the messages that others have accepted.
     pub(crate) async fn announce(directory: &Arc<Directory>) -> Option<Self> {
-        directory.buffers.finish().await;
-
         let actors = directory.local_actors();
         if actors.is_empty() {
             return None;
@@ -442,7 +399,7 @@ impl ClusterGroups {
     /// Waits until the tells that any node has accepted for a member of a group are in its mailbox.
     pub(crate) async fn flush_tells<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
         let names = vec![self.target_of(actor)];
-        flush(&self.directory, Some(names), Extent::Arrival).await;
+        flush(&self.directory, Some(names), Awaiting::Arrival).await;
     }
 
     /// Returns whether the links hold messages for a member of a group.
@@ -460,29 +417,23 @@ impl ClusterGroups {
         self.finish_calls_to(self.target_of(actor))
     }
 
-    /// Waits until the buffered tells that any node sends to a singleton without a successor are in
-    /// its mailbox. The nodes then send it no further ones. Limit the time.
-    #[doc(hidden)]
-    pub fn flush_buffered_tells<M: RemoteMessage>(
-        &self,
-        singleton: &ActorRef<M>,
-    ) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        self.flush_buffers_for(self.target_of(singleton))
-    }
-
-    fn flush_buffers_for(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        Box::pin(flush(&self.directory, Some(vec![target]), Extent::Buffers))
-    }
-
     fn finish_calls_to(&self, target: String) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(async move {
-            let Some(local) = self.directory.announce(&target) else {
+            let directory = &self.directory;
+            let (Some(local), Some(links)) = (directory.announce(&target), directory.links())
+            else {
                 return;
             };
-            flush(&self.directory, local.names, Extent::Replies).await;
-            while local.asks.are_pending() {
-                sleep(CHECK_INTERVAL).await;
-            }
+
+            // The tells on the links must not depend on an actor that is stuck or has failed.
+            let senders =
+                directory.with(|state| Vec::from_iter(state.replica.reachable().cloned()));
+            let grant = |sender| links.grant_overdraft(&target, sender);
+            let _overdrafts = Vec::from_iter(senders.iter().map(grant));
+            drop(links);
+
+            flush(directory, local.names, Awaiting::Replies).await;
+            local.asks.until_ended().await;
         })
     }
 }

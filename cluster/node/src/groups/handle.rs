@@ -12,15 +12,11 @@ use std::{
 
 use tokio::sync::Notify;
 use treewarden_base::task;
-use treewarden_runtime::{
-    ActorRef, System,
-    plumbing::{Intake, waits::Inspected},
-};
+use treewarden_runtime::{ActorRef, System, plumbing::Intake};
 
 use super::{
-    calls::{buffer::Buffers, hints::Hints},
-    cycles::Diversion,
-    drain::{self, RETIRING, STOPPED, WHOLE_NODE},
+    calls::{hints::Hints, named::RECEPTION_PREFIX},
+    drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks, Targets},
     reference::ClusterRef,
@@ -28,7 +24,7 @@ use super::{
     subscription::{Changes, Subscribers},
     watch::{Subject, Watches},
 };
-use crate::membership::NodeId;
+use crate::membership::{BootUid, NodeId};
 use crate::remote::{LinkCounters, LinksShared, RemoteMessage};
 use treewarden_base::{clock::wall_clock, sync::MutexExt};
 
@@ -41,9 +37,10 @@ pub(crate) struct Directory {
     generation: AtomicU64,
     pub(super) watches: Watches,
     pub(super) hints: Hints,
-    pub(super) buffers: Arc<Buffers>,
     pub(super) system: System,
     targets: Targets,
+    /// The boots of this process under which references to its actors have been encoded.
+    pub(super) boots: Mutex<Vec<BootUid>>,
     links: Weak<LinksShared>,
     pub(super) counters: Arc<LinkCounters>,
 }
@@ -56,14 +53,7 @@ pub(super) struct State {
     leaves: usize,
     /// The singleton trees that run on this node.
     singleton_trees: Vec<Arc<MarkedTree>>,
-    /// The local singletons by name, for the time before and after they hold that name.
-    singletons: HashMap<String, LocalSingleton>,
     pub(super) subscribers: Subscribers,
-}
-
-struct LocalSingleton {
-    target: String,
-    has_withdrawn: bool,
 }
 
 impl State {
@@ -123,13 +113,6 @@ impl State {
     }
 }
 
-/// A local singleton that does not hold its name now.
-pub(super) struct Nameless<M> {
-    pub(super) actor: ActorRef<M>,
-    /// Whether it has withdrawn its name, and handles its remaining calls.
-    pub(super) has_withdrawn: bool,
-}
-
 struct MarkedTree {
     /// The path of the tree, with a trailing slash.
     prefix: String,
@@ -158,16 +141,15 @@ impl Directory {
                 locals: HashMap::new(),
                 leaves: 0,
                 singleton_trees: Vec::new(),
-                singletons: HashMap::new(),
                 subscribers: Subscribers::default(),
             }),
             wake: Notify::new(),
             generation: AtomicU64::new(0),
             watches: Watches::new(),
             hints: Hints::default(),
-            buffers: Arc::default(),
             system: system.clone(),
             targets: Targets::new(system.clone()),
+            boots: Mutex::default(),
             counters: links
                 .upgrade()
                 .map(|links| links.counters())
@@ -198,8 +180,7 @@ impl Directory {
     /// Returns all groups, each with the node name of each of its actors.
     pub(crate) fn nodes_of_groups(&self) -> BTreeMap<String, Vec<String>> {
         let mut groups = self.locked().replica.nodes_of_groups();
-        groups.remove(STOPPED);
-        groups.remove(RETIRING);
+        groups.retain(|group, _| group != STOPPED && !group.starts_with(RECEPTION_PREFIX));
         groups
     }
 
@@ -231,7 +212,6 @@ impl Directory {
     pub(super) fn forget(&self, target: &str) {
         let forgotten = self.with(|state| {
             state.replica.withdraw(target);
-            state.singletons.retain(|_, one| one.target != target);
             state.locals.remove(target)
         });
         drop(forgotten);
@@ -426,106 +406,6 @@ impl ClusterGroups {
         self.take_back(|replica| replica.unregister(name))
     }
 
-    /// Records a singleton that is about to start. It gets its name only after that, so its own calls
-    /// to the name do not wait for a holder.
-    #[doc(hidden)]
-    pub fn expect_singleton<M: RemoteMessage>(&self, name: &str, actor: &ActorRef<M>) {
-        let record = |state: &mut State, target: &str| {
-            let singleton = LocalSingleton {
-                target: target.to_owned(),
-                has_withdrawn: false,
-            };
-            state.singletons.insert(name.to_owned(), singleton);
-            Ok(())
-        };
-
-        // The registration of the name reports the same error.
-        if self.enter(actor, record).is_ok() {
-            self.divert_while_nameless(name, Inspected::of(actor), self.address(actor));
-        }
-    }
-
-    /// Removes the name of a singleton that is about to stop. The next holder waits for that stop, so
-    /// the actor's own calls to the name do not wait for the next holder.
-    #[doc(hidden)]
-    pub fn unregister_singleton<M: RemoteMessage>(&self, name: &str, actor: &ActorRef<M>) {
-        let target = self.target_of(actor);
-        self.directory.with(|state| {
-            if state.locals.contains_key(&target) {
-                // In a full directory, the buffered tells only keep waiting for the next holder.
-                let _ = state.replica.join(RETIRING, &target);
-                let singleton = LocalSingleton {
-                    target,
-                    has_withdrawn: true,
-                };
-                state.singletons.insert(name.to_owned(), singleton);
-            }
-        });
-        self.unregister(name);
-        self.divert_while_nameless(name, Inspected::of(actor), self.address(actor));
-    }
-
-    /// Announces that a singleton handles no further message, so that buffered tells wait for a later
-    /// holder. Its mailbox still accepts them while its `stopped` runs.
-    #[doc(hidden)]
-    pub fn announce_singleton_stop<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
-        let target = self.target_of(actor);
-        self.directory.with(|state| {
-            if state.replica.has_entries(&target) {
-                state.set_stopped(&target, true);
-            }
-        });
-        self.directory.wake.notify_one();
-    }
-
-    /// Returns the target of the local singleton with this name, unless it is gone.
-    pub(super) fn singleton_target(&self, name: &str) -> Option<String> {
-        Some(self.directory.locked().singletons.get(name)?.target.clone())
-    }
-
-    /// Describes `actor` for a search, if it is a local singleton.
-    pub(super) fn diversion_to(&self, actor: &Inspected) -> Option<Diversion> {
-        let links = self.directory.links()?;
-        let describe = |(name, singleton): (&String, &LocalSingleton)| Diversion {
-            name: name.clone(),
-            address: Address {
-                node: links.id(),
-                target: singleton.target.clone(),
-            },
-        };
-        let singletons = Vec::from_iter(self.directory.locked().singletons.iter().map(describe));
-
-        singletons.into_iter().find(|singleton| {
-            let exposed = links.inspected(&singleton.address.target);
-            exposed.is_some_and(|exposed| exposed.identity() == actor.identity())
-        })
-    }
-
-    /// Returns whether a local singleton exists, and does not hold its name.
-    pub(super) fn is_nameless(&self, name: &str, target: &str) -> bool {
-        let has_links = self.directory.links().is_some();
-        let state = self.directory.locked();
-        let is_meant = |one: &LocalSingleton| one.target == target;
-        has_links
-            && state.singletons.get(name).is_some_and(is_meant)
-            && state.replica.local_claimant(name) != Some(target)
-    }
-
-    /// Returns the local singleton that is about to get this name or has withdrawn it, unless it is
-    /// gone.
-    pub(super) fn local_singleton<M: RemoteMessage>(&self, name: &str) -> Option<Nameless<M>> {
-        let state = self.directory.locked();
-        let singleton = state.singletons.get(name)?;
-        let has_withdrawn = singleton.has_withdrawn;
-        let local: Arc<dyn Any> = state.locals.get(&singleton.target)?.actor.clone();
-        drop(state);
-
-        Some(Nameless {
-            actor: local.downcast_ref().cloned()?,
-            has_withdrawn,
-        })
-    }
-
     /// Returns the addresses of a group's members, including those on unreachable nodes. Nodes with
     /// the same view return the same order.
     #[must_use]
@@ -663,6 +543,20 @@ impl ClusterGroups {
         let mut watch = directory.watches.watch(Subject::Group(group.to_owned()));
         let is_reachable = || directory.locked().replica.is_reachable(node);
         while is_reachable() && watch.changed().await.is_some() {}
+    }
+
+    /// Waits until a name has another holder than `known`, and returns it. Never returns after the node
+    /// has stopped.
+    #[doc(hidden)]
+    pub async fn next_holder(&self, name: &str, known: Option<&Address>) -> Address {
+        let mut watch = self.directory.watches.watch(Subject::Name(name.to_owned()));
+        loop {
+            match self.whereis(name) {
+                Some(found) if Some(&found.address) != known => return found.address,
+                _ if watch.changed().await.is_none() => std::future::pending().await,
+                _ => {}
+            }
+        }
     }
 
     /// Runs a task on the runtime of this node, unless the node is gone.

@@ -9,6 +9,7 @@ use std::{
     },
 };
 
+use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{ActorId, ActorRef, AddressState, System};
 
@@ -117,16 +118,25 @@ impl<M: Send + 'static> LocalActor for ActorRef<M> {
 
 /// Counts the pending asks by name of this node to one of its own actors. No link knows of them.
 #[derive(Clone, Default)]
-pub(super) struct LocalAsks(Arc<AtomicUsize>);
+pub(super) struct LocalAsks(Arc<AskCount>);
+
+#[derive(Default)]
+struct AskCount {
+    pending: AtomicUsize,
+    has_reached_zero: Notify,
+}
 
 impl LocalAsks {
     pub(super) fn begin(self) -> PendingAsk {
-        self.0.fetch_add(1, Ordering::Relaxed);
+        self.0.pending.fetch_add(1, Ordering::Relaxed);
         PendingAsk(self)
     }
 
-    pub(super) fn are_pending(&self) -> bool {
-        self.0.load(Ordering::Relaxed) > 0
+    /// Waits until no ask is pending. Only one task may wait at a time.
+    pub(super) async fn until_ended(&self) {
+        while self.0.pending.load(Ordering::Relaxed) > 0 {
+            self.0.has_reached_zero.notified().await;
+        }
     }
 }
 
@@ -136,6 +146,8 @@ pub(super) struct PendingAsk(LocalAsks);
 impl Drop for PendingAsk {
     fn drop(&mut self) {
         let LocalAsks(count) = &self.0;
-        count.fetch_sub(1, Ordering::Relaxed);
+        if count.pending.fetch_sub(1, Ordering::Relaxed) == 1 {
+            count.has_reached_zero.notify_one();
+        }
     }
 }

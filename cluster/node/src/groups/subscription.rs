@@ -11,10 +11,7 @@ use std::{
 use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 
-use super::{
-    change::Change,
-    drain::{RETIRING, STOPPED},
-};
+use super::{calls::named::RECEPTION_PREFIX, change::Change, drain::STOPPED};
 
 /// The number of unread changes that a subscriber may have even if the directory is empty.
 const UNREAD_MIN: usize = 1024;
@@ -101,7 +98,7 @@ fn announces_a_stop(change: &Change) -> bool {
     let (Change::Joined { group, .. } | Change::Left { group, .. }) = change else {
         return false;
     };
-    group == STOPPED || group == RETIRING
+    group == STOPPED || group.starts_with(RECEPTION_PREFIX)
 }
 
 /// A subscription to changes of names and groups. Drop it to unsubscribe.

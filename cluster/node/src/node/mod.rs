@@ -55,7 +55,7 @@ use crate::{
         ExposeError, LinkConfig, LinkCounters, LinkIdentity, LinkKeys, Links, LinksError,
         RemoteMessage, RemoteRef,
     },
-    singleton::{Elections, SingletonConfig, SingletonElection},
+    singleton::{Elections, HandedOver, SingletonConfig, SingletonElection},
     topic::Topics,
     transport::{Credentials, Gate, GatedLinks, Tcp, Tls, Transport},
 };
@@ -296,7 +296,6 @@ impl Node {
 
         let has_joined = readiness.has_joined.subscribe();
         let elections = Elections::new(system, &cluster, &agent, founds, has_joined);
-        elections.waivers.connect(&links);
 
         let inner = Arc::new(Inner {
             elections,
@@ -613,10 +612,20 @@ impl Node {
     }
 
     /// Like [`singleton`](Self::singleton), for work that is a supervision tree. A leave waits for
-    /// it as long as the shutdown timeouts of its children allow.
+    /// it as long as the shutdown timeouts of its children allow. Fails if the candidacy does not fit
+    /// beside the node's metadata.
     #[doc(hidden)]
-    pub fn singleton_of_tree(&self, name: &str, config: SingletonConfig) -> SingletonElection {
-        SingletonElection::for_tree(&self.inner.elections, name, config)
+    pub fn singleton_of_tree(
+        &self,
+        name: &str,
+        config: SingletonConfig,
+    ) -> Result<SingletonElection, Failure> {
+        self.inner.elections.check_room(name)?;
+        Ok(SingletonElection::for_tree(
+            &self.inner.elections,
+            name,
+            config,
+        ))
     }
 
     /// Returns whether this node hands over its singletons in order to leave, or has left.
@@ -652,8 +661,7 @@ impl Node {
     /// If the future is dropped before the tells are delivered, the node stays in the cluster and
     /// restarts its singletons.
     pub async fn leave(&self) -> Result<(), AgentCallError> {
-        let handed_over = self.inner.elections.hand_over().await;
-        let _leaving = groups::drain::Leaving::announce(&self.inner.directory).await;
+        let (handed_over, _leaving) = self.inner.withdraw().await;
         let _flush = self.inner.links.flush().await;
 
         // From here on, the node leaves even if this future is dropped.
@@ -673,7 +681,6 @@ impl Node {
     ///
     /// Each `Singleton`, `singleton::child` and `Keyed` has its own time to stop. They stop one at a
     /// time in reverse start order, so their times add up. Other singletons then have 10 seconds.
-    /// Tells that this node has buffered for the next holder of a singleton have 10 seconds too.
     /// The tells of other nodes then have up to 10 seconds to reach this node's mailboxes.
     /// This node's own tells have five times the links' [`close_timeout`][close], 10 seconds by
     /// default, and a warning reports the rest. The leave is then gossiped for the membership's
@@ -684,7 +691,7 @@ impl Node {
     /// Asks in flight in both directions fail with
     /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).
     pub async fn shutdown(&self) {
-        self.inner.end().await;
+        self.inner.end(Duration::ZERO).await;
     }
 }
 
@@ -741,14 +748,24 @@ impl Inner {
         self.credentials.as_ref()?.ends_at()
     }
 
-    async fn end(&self) {
-        self.elections.hand_over().await.make_permanent();
-        let _leaving = groups::drain::Leaving::announce(&self.directory).await;
-        self.close_and_leave().await;
+    /// Begins each way to leave: stops the singletons, and announces the stop to names, routers and
+    /// references. Dropping the results reverts that.
+    async fn withdraw(&self) -> (HandedOver<'_>, Option<groups::drain::Leaving>) {
+        let handed_over = self.elections.hand_over().await;
+        self.directory.relay_answers().await;
+        (
+            handed_over,
+            groups::drain::Leaving::announce(&self.directory).await,
+        )
     }
 
-    /// Completes a shutdown, after the handover and the announcement.
-    async fn close_and_leave(&self) {
+    /// Leaves the cluster and stops. The asks that have preceded the announcement get `time_for_asks`.
+    async fn end(&self, time_for_asks: Duration) -> Drained {
+        let (handed_over, _leaving) = self.withdraw().await;
+        self.wait_for_replies(time_for_asks).await;
+        let asks_left = self.links.counters().asks_in_hand();
+        handed_over.make_permanent();
+
         // Other nodes drop their links when they learn of the leave, so the links finish first.
         self.links.shutdown().await;
 
@@ -763,6 +780,7 @@ impl Inner {
             ),
         }
         self.agent.shutdown().await;
+        Drained { asks_left }
     }
 }
 
@@ -784,7 +802,7 @@ impl Root for Inner {
     }
 
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        Box::pin(self.end())
+        Box::pin(async { _ = self.end(Duration::ZERO).await })
     }
 }
 

@@ -8,7 +8,6 @@ use treewarden_runtime::{SystemEvent, keys};
 use super::{Inner, Node};
 use crate::{
     agent::AgentCallError,
-    groups::drain::Leaving,
     membership::{CORDON, Metadata},
 };
 
@@ -155,21 +154,12 @@ impl Inner {
         let unused = self.wait_for_replies(timeout - reserve).await;
 
         // Stop the singletons only now, because other members start them only after the leave.
-        let handed_over = self.elections.hand_over().await;
-
-        // Names and references keep sending asks until the announcement has reached their nodes.
-        let _leaving = Leaving::announce(&self.directory).await;
-        self.wait_for_replies(unused + reserve).await;
-
-        let asks_left = self.links.counters().asks_in_hand();
-        handed_over.make_permanent();
-        self.close_and_leave().await;
-        Drained { asks_left }
+        self.end(unused + reserve).await
     }
 
     /// Waits until all asks of other nodes have their replies, for at most `limit`. Returns the
     /// unused part of that time.
-    async fn wait_for_replies(&self, limit: Duration) -> Duration {
+    pub(super) async fn wait_for_replies(&self, limit: Duration) -> Duration {
         let began = Instant::now();
         loop {
             let unused = limit.saturating_sub(began.elapsed());

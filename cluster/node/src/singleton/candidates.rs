@@ -1,8 +1,7 @@
 //! Which members are candidates for a singleton, and the publication of this node's candidacies.
 //!
 //! A member lists its elections in its gossip record. If the list does not fit, the member counts as
-//! a candidate for every singleton, so that no younger member starts a second instance. That lasts
-//! until it grants a [waiver](super::waivers).
+//! a candidate for every singleton, so that no younger member starts a second instance.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,9 +9,15 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use treewarden_base::task;
+use treewarden_runtime::Failure;
 
 use crate::agent::AgentHandle;
-use crate::membership::{Candidacy, Record};
+use crate::membership::wire::{Versions, record_bytes};
+use crate::membership::{Candidacy, RECORD_BYTES_MAX, Record};
+
+/// The part of a record that no candidacy may take. It holds the epoch, and the values that a node adds
+/// while it runs, such as a short note of a cordon.
+const RESERVED_BYTES: usize = 64;
 
 /// What a member's record states about one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +97,7 @@ impl Candidacies {
                     tracing::warn!(
                         singletons = count,
                         "the gossip record of this node lacks its list of singletons, so it makes \
-                         way for older candidates, and younger ones need a link to it; shorten the \
+                         way for older candidates, and younger ones start no singleton; shorten the \
                          metadata"
                     );
                 }
@@ -123,13 +128,25 @@ impl Candidacies {
         self.all.borrow().values().any(is_meant)
     }
 
-    /// Returns whether this node runs each singleton for which it is a candidate.
-    pub(super) fn running_by_singleton(&self) -> BTreeMap<u32, bool> {
-        let mut running = BTreeMap::new();
-        for candidacy in self.all.borrow().values() {
-            *running.entry(candidacy.singleton).or_default() |= candidacy.is_running;
+    /// Fails unless this node's record has room for the singleton `name`.
+    pub(super) fn check_room(&self, agent: &AgentHandle, name: &str) -> Result<(), Failure> {
+        let is_other = |one: &&Candidacy| one.singleton != Candidacy::hash(name);
+        let count = self.all.borrow().values().filter(is_other).count() + 1;
+        let record = Record {
+            version: 0,
+            addr: (std::net::Ipv6Addr::UNSPECIFIED, 0).into(),
+            metadata: agent.metadata(),
+            versions: Versions::SUPPORTED,
+            unknown: vec![0; 4 * count + RESERVED_BYTES].into(),
+        };
+        match record_bytes(&record) {
+            ..=RECORD_BYTES_MAX => Ok(()),
+            bytes => Err(Failure::msg(format!(
+                "the singleton {name:?} does not fit into the gossip record of this node, which would \
+                 take {bytes} of {RECORD_BYTES_MAX} bytes; shorten the node's metadata, or run fewer \
+                 singletons on it"
+            ))),
         }
-        running
     }
 
     /// Withdraws the candidacy of an election after a delay.

@@ -17,7 +17,6 @@ use super::machine::{Machine, SingletonCommand, Term, Voter, age};
 use super::quorum_contact::{Part, QuorumContact};
 use super::reserve::Reserve;
 use super::vacancy::Vacancy;
-use super::waivers::{self, Waived, Waivers};
 use crate::agent::{AgentHandle, Events, wall_clock};
 use crate::membership::{Candidacy, DownReason, MemberInfo, NodeId, State};
 
@@ -69,11 +68,9 @@ pub struct SingletonElection {
     active_trees: Option<Arc<ActiveWork>>,
     /// Whether the application was told to start, and has not yet reported that it has stopped.
     is_running: bool,
+    /// Whether this node has [reserved](Self::reserve) the next term.
+    is_reserved: bool,
     candidacies: Candidacies,
-    waivers: Arc<Waivers>,
-    waiver_changes: waivers::Changes,
-    /// The waivers on which the last decision was based.
-    waived: Waived,
     vacancy: Vacancy,
     number: u64,
     /// The lease that the holder needs, if the singleton is exclusive.
@@ -107,10 +104,8 @@ impl SingletonElection {
             active_work: node.active_work.clone(),
             active_trees: None,
             is_running: false,
+            is_reserved: false,
             candidacies: node.candidacies.clone(),
-            waivers: node.waivers.clone(),
-            waiver_changes: node.waivers.changes(),
-            waived: Waived::default(),
             number,
             claim,
         };
@@ -232,19 +227,13 @@ impl SingletonElection {
                 self.set_running(true);
 
                 // A leave on another thread may have found no work since the check above.
-                if self.leaves.borrow().are_in_progress() {
+                if !self.is_reserved && self.leaves.borrow().are_in_progress() {
                     self.stopped();
                     continue;
                 }
             }
             self.publish();
 
-            // Until that publication, another thread may have given this node's precedence away.
-            let begins = matches!(command, Some(SingletonCommand::Begin(_)));
-            if begins && self.waivers.of(self.hash) != self.waived {
-                self.stopped();
-                continue;
-            }
             self.vacancy
                 .observe(self.started.elapsed(), self.cause_of_vacancy());
             if command.is_some() {
@@ -286,7 +275,6 @@ impl SingletonElection {
                 Ok(()) = self.metadata.changed() => false,
                 Ok(()) = self.candidacies.are_visible.changed() => false,
                 Ok(()) = self.has_joined.changed() => false,
-                () = self.waiver_changes.next() => false,
                 () = self.contact.changed() => false,
                 () = sleep_until(due) => false,
                 () = claim_changed => false,
@@ -403,6 +391,39 @@ impl SingletonElection {
         self.candidacies.set(self.number, None);
     }
 
+    /// Makes a leave wait until [`release`](Self::release), and lets a term begin in that time. A node
+    /// needs that once it has accepted the calls of a tree's holder. Returns `false` if it is leaving.
+    #[doc(hidden)]
+    pub fn reserve(&mut self) -> bool {
+        self.set_reserved(true);
+        if self.leaves.borrow().are_in_progress() {
+            self.release();
+        }
+        self.is_reserved
+    }
+
+    /// Ends a reservation.
+    #[doc(hidden)]
+    pub fn release(&mut self) {
+        self.set_reserved(false);
+    }
+
+    /// Returns whether this node has [reserved](Self::reserve) the next term.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_reserved(&self) -> bool {
+        self.is_reserved
+    }
+
+    fn set_reserved(&mut self, is_reserved: bool) {
+        self.is_reserved = is_reserved;
+
+        // It counts as newer than all trees, so a leave waits for it before it stops any of them.
+        if let Some(active) = &self.active_trees {
+            active.set(u64::MAX - self.number, is_reserved);
+        }
+    }
+
     fn set_running(&mut self, is_running: bool) {
         self.is_running = is_running;
         let active = self.active_trees.as_ref().unwrap_or(&self.active_work);
@@ -427,7 +448,7 @@ impl SingletonElection {
         if self.is_running && self.active_trees.is_some() {
             leaves.have_reached(self.number)
         } else {
-            leaves.are_in_progress()
+            leaves.are_in_progress() && !self.is_reserved
         }
     }
 
@@ -456,33 +477,7 @@ impl SingletonElection {
         if self.is_sole_candidate {
             return Participation::Absent;
         }
-        // Its record may not show a term that it has begun since it got the waiver.
-        if self.waived.to.contains(&member.id) {
-            return Participation::Running;
-        }
-        match Participation::of(&member.record, self.hash) {
-            Participation::Unknown if self.waived.by.contains(&member.id) => Participation::Absent,
-            published => published,
-        }
-    }
-
-    /// Requests the return of this node's waivers, and a waiver from the `oldest` candidate if that
-    /// counts as one only because it publishes no candidacies.
-    fn request_precedence(&self, me: &NodeId, oldest: Option<&NodeId>) {
-        let member_if_up = |id: &NodeId| {
-            let member = self.agent.member(id.name.as_str());
-            member.filter(|member| member.id == *id && !member.state.is_down())
-        };
-        let elder = oldest.filter(|oldest| age(oldest) < age(me));
-        let elder = elder.and_then(member_if_up);
-        let hidden = elder.filter(|elder| self.participation(elder) == Participation::Unknown);
-
-        let needed = self.waived.to.iter().filter_map(member_if_up).chain(hidden);
-        let needed = needed
-            .filter(|_| self.is_candidate())
-            .map(|member| member.id);
-        self.waivers
-            .request(self.number, self.hash, needed.collect());
+        Participation::of(&member.record, self.hash)
     }
 
     /// Returns whether this node has joined. After a rejoin, the new boot must also find a member.
@@ -576,9 +571,7 @@ impl SingletonElection {
         self.events.skip_waiting();
         let me = self.agent.id();
         let state = self.agent.state();
-        self.waived = self.waivers.of(self.hash);
         let Line { host, heir, oldest } = self.line();
-        self.request_precedence(&me, oldest.as_ref());
 
         // The oldest candidate of an exclusive singleton requests the lease even if it is held.
         let is_host = host.as_ref() == Some(&me);
@@ -689,7 +682,7 @@ impl SingletonElection {
 impl Drop for SingletonElection {
     fn drop(&mut self) {
         self.set_running(false);
-        self.waivers.request(self.number, self.hash, Vec::new());
+        self.release();
 
         // Killed work may still be ending, and a child that is restarted should keep its singleton.
         let margin = self.machine.config().margin;

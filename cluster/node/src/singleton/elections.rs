@@ -11,7 +11,6 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::System;
 
 use super::candidates::{Candidacies, Participation};
-use super::waivers::Waivers;
 use crate::agent::AgentHandle;
 use crate::membership::{Candidacy, NodeId};
 
@@ -29,7 +28,6 @@ pub(crate) struct Elections {
     pub(super) has_joined: watch::Receiver<bool>,
     pub(super) leaves: watch::Sender<Leaves>,
     pub(super) candidacies: Candidacies,
-    pub(crate) waivers: Arc<Waivers>,
     /// Work that the application stops, and releases of leases.
     pub(super) active_work: Arc<ActiveWork>,
     /// Supervision trees, whose children have their own shutdown timeouts.
@@ -55,7 +53,6 @@ impl Elections {
             founds,
             has_joined,
             leaves: watch::Sender::default(),
-            waivers: Waivers::new(agent.clone(), candidacies.clone()),
             candidacies,
             active_work: Arc::default(),
             active_trees: Arc::default(),
@@ -124,6 +121,11 @@ impl Elections {
             tracing::warn!("a singleton did not stop in time; the node is leaving anyway");
         }
         handed_over
+    }
+
+    /// Fails unless this node can publish a candidacy for the singleton `name`.
+    pub(crate) fn check_room(&self, name: &str) -> Result<(), treewarden_runtime::Failure> {
+        self.candidacies.check_room(&self.agent, name)
     }
 
     /// Reverts one handover, because the node does not leave after all.

@@ -69,12 +69,11 @@ mod machine;
 mod quorum_contact;
 mod reserve;
 mod vacancy;
-mod waivers;
 
 pub(crate) use self::candidates::may_hide_singletons;
 pub use config::SingletonConfig;
 pub use election::SingletonElection;
-pub(crate) use elections::Elections;
+pub(crate) use elections::{Elections, HandedOver};
 pub(crate) use machine::age;
 pub use machine::{SingletonCommand, Term};
 // Internal API for the simulation.

@@ -32,7 +32,7 @@ struct Term {
 
 pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<(), Failure> {
     let node = &settings.node;
-    let mut election = node.singleton_of_tree(&settings.name, settings.config.clone());
+    let mut election = node.singleton_of_tree(&settings.name, settings.config.clone())?;
     // Each host runs a coordinator, and stops it first. Its candidates are therefore the hosts that
     // can take buckets.
     let succession = Succession::follow(node, &election, &cx);

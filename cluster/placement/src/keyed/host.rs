@@ -12,32 +12,38 @@ use std::{
 
 use tokio::time::{Instant, sleep};
 use treewarden_base::{
+    clock::wall_clock,
     random::{Random, fresh_seed},
     sync::MutexExt,
+    task,
 };
 use treewarden_cluster::{
     internal::{DroppedAsk, KeyLocation, Server, Turn, bucket_of, dropped_ask_target, turn_target},
     remote::RemoteMessage,
-    singleton::{SingletonCommand, SingletonElection},
+    singleton::{SingletonCommand, SingletonElection, Term},
 };
-use treewarden_runtime::{Failure, MetricFamily};
+use treewarden_runtime::{Failure, Totals};
 use treewarden_supervisor::TaskContext;
 
 use super::{
     Settings,
     actors::Spawner,
-    bucket::{Bucket, CHECK_INTERVAL, ingress_parent},
-    orders,
+    bucket::{Bucket, Closing, ingress_parent},
+    metrics, orders,
     protocol::{Order, Report, Request, each, forward_target, host_singleton, host_target, only},
     reports,
 };
+use crate::handover::{self, Subject};
 
 /// How long a host that failed to open a bucket gets no further ones. Each attempt can take a bucket
 /// from a working host.
 const PAUSE_AFTER_FAILURE: Duration = Duration::from_secs(60);
 
-struct Host<M: RemoteMessage> {
-    settings: Arc<Settings>,
+/// The least time between two searches for idle actors.
+const SWEEP_INTERVAL_MIN: Duration = Duration::from_millis(10);
+
+pub(super) struct Host<M: RemoteMessage> {
+    pub(super) settings: Arc<Settings>,
     spawner: Spawner<M>,
     state: Mutex<State<M>>,
 }
@@ -48,6 +54,10 @@ struct State<M: RemoteMessage> {
     /// When a bucket last failed to open.
     failed_at: Option<Instant>,
     buckets: BTreeMap<usize, Arc<Bucket<M>>>,
+    /// The counters of the buckets that have ended.
+    ended: BTreeMap<usize, Totals>,
+    /// The greatest epoch of a bucket.
+    epoch: u64,
 }
 
 pub(super) async fn serve<M: RemoteMessage>(
@@ -66,10 +76,11 @@ pub(super) async fn serve<M: RemoteMessage>(
             is_serving: false,
             failed_at: None,
             buckets: BTreeMap::new(),
+            ended: BTreeMap::new(),
+            epoch: 0,
         }),
     });
     let _kills_the_actors = KillOnDrop(host.clone());
-    host.publish_metrics();
 
     let for_server = host.clone();
     let server = Server::new(move |request| for_server.handle(request));
@@ -77,6 +88,11 @@ pub(super) async fn serve<M: RemoteMessage>(
         .expose(node, &format!("keyed/{name}"), &host_target(name))
         .map_err(|_| format!("this node already runs a `Keyed` with the name {name:?}"))
         .map_err(Failure::msg)?;
+
+    let _metrics = metrics::publish(&host);
+
+    let for_handovers = host.clone();
+    let _handovers = (settings.provider).serve(move |request| for_handovers.route(request))?;
 
     let for_turns = host.clone();
     let turns = Server::new(move |turn: Turn| match for_turns.bucket_of(&turn.key) {
@@ -113,9 +129,10 @@ pub(super) async fn serve<M: RemoteMessage>(
     let weak = Arc::downgrade(&host);
     let locate_key = move |key: &str| {
         let bucket = weak.upgrade()?.bucket_of(key)?;
+        let predecessors = bucket.actors.inheritance.pending();
         Some(KeyLocation {
             actor: bucket.actors.inspected(key),
-            predecessors: bucket.predecessors.nodes(),
+            predecessors: Vec::from_iter(predecessors.into_iter().map(|one| one.node)),
         })
     };
     node.groups().hint_key_location(name, Arc::new(locate_key));
@@ -128,7 +145,7 @@ pub(super) async fn serve<M: RemoteMessage>(
     // The coordinator checks the role. Here, a missing role would be reported as a vacancy.
     let mut config = settings.config.clone();
     config.role = None;
-    let mut election = node.singleton_of_tree(&host_singleton(name, &node.id()), config);
+    let mut election = node.singleton_of_tree(&host_singleton(name, &node.id()), config)?;
     election.ignore_other_candidates();
     cx.ready();
 
@@ -142,7 +159,7 @@ pub(super) async fn serve<M: RemoteMessage>(
 
     host.hand_over(&election).await;
     election.resign();
-    reports::summarize(&settings);
+    settings.provider.summarize_log();
 
     // If the node has stopped, the enclosing tree may still have other work.
     cx.cancelled().await;
@@ -155,6 +172,8 @@ impl<M: RemoteMessage> Host<M> {
         while let Some(command) = election.next().await {
             if let SingletonCommand::Begin(_) = command {
                 self.state.locked().is_serving = true;
+                let settings = self.settings.clone();
+                task::detach(async move { orders::check_version(&settings).await });
                 continue;
             }
 
@@ -171,7 +190,7 @@ impl<M: RemoteMessage> Host<M> {
     async fn hand_over(&self, election: &SingletonElection) {
         tokio::select! {
             biased;
-            () = self.close_all() => {}
+            () = self.close_all(Closing::HostStops) => {}
             () = election.deposed() => self.interrupt_all(election).await,
         }
     }
@@ -184,19 +203,15 @@ impl<M: RemoteMessage> Host<M> {
             "the actors of this node stop at once, because it was paused or has lost its \
              majority; queued asks wait for another host, and tells become dead letters"
         );
-        for bucket in self.stop_serving() {
-            bucket.interrupt();
-        }
-
         tokio::select! {
             biased;
-            () = self.close_all() => return,
+            () = self.close_all(Closing::Deposed) => return,
             () = election.lapsed() => {}
         }
         for bucket in self.buckets() {
             bucket.actors.kill_running();
         }
-        self.close_all().await;
+        self.close_all(Closing::Deposed).await;
     }
 
     fn stop_serving(&self) -> Vec<Arc<Bucket<M>>> {
@@ -204,7 +219,7 @@ impl<M: RemoteMessage> Host<M> {
         self.buckets()
     }
 
-    fn buckets(&self) -> Vec<Arc<Bucket<M>>> {
+    pub(super) fn buckets(&self) -> Vec<Arc<Bucket<M>>> {
         self.state.locked().buckets.values().cloned().collect()
     }
 
@@ -213,11 +228,11 @@ impl<M: RemoteMessage> Host<M> {
     }
 
     /// Closes all buckets, and waits until their actors have stopped.
-    async fn close_all(&self) {
+    async fn close_all(&self, reason: Closing) {
         let buckets = self.stop_serving();
-        buckets.iter().for_each(Bucket::close);
-        while !buckets.iter().all(|bucket| bucket.has_ended()) {
-            sleep(CHECK_INTERVAL).await;
+        buckets.iter().for_each(|bucket| bucket.close(reason));
+        for bucket in buckets {
+            bucket.outbox.ended().await;
         }
     }
 
@@ -230,7 +245,7 @@ impl<M: RemoteMessage> Host<M> {
         loop {
             // At a fixed rate, each sweep could find an actor busy with its periodic timer.
             let pause = idle_timeout / 4 - random.duration_below(idle_timeout / 8);
-            sleep(pause.max(CHECK_INTERVAL)).await;
+            sleep(pause.max(SWEEP_INTERVAL_MIN)).await;
 
             for bucket in self.buckets() {
                 bucket.actors.stop_idle(idle_timeout);
@@ -239,30 +254,46 @@ impl<M: RemoteMessage> Host<M> {
         }
     }
 
-    fn handle(&self, request: Request) {
-        match request {
-            Request::Order(order, reply) => reply.send(self.execute(&order)),
-            Request::WhenStopped {
-                bucket,
-                revision,
-                key,
-                stopped,
-            } => {
-                // A bucket that was opened later is a successor of the asker, and waits for it.
-                let bucket = self.state.locked().buckets.get(&bucket).cloned();
-                match bucket.filter(|bucket| bucket.opened_at <= revision) {
-                    Some(bucket) => bucket.report_stop(key, stopped),
-                    None => stopped.send(()),
-                }
+    fn handle(&self, Request(order, reply): Request) {
+        reply.send(order.map(|order| self.execute(&order)).unwrap_or_default());
+    }
+
+    /// Passes the request of another host to its bucket.
+    fn route(&self, request: handover::Request) {
+        let bucket = self.state.locked().buckets.get(&request.seat).cloned();
+
+        // A bucket that was opened later is a successor of the asker, and waits for it.
+        let is_meant = |bucket: &Arc<Bucket<M>>| match request.subject {
+            Subject::Claim { revision, .. } | Subject::WhenStopped { revision, .. } => {
+                bucket.opened_at <= revision
             }
+            Subject::Invite(_) | Subject::Batch(..) => true,
+        };
+        match bucket.filter(is_meant) {
+            Some(bucket) => bucket.handle(request),
+            None => request.decline(),
         }
+    }
+
+    /// Runs `read` on a bucket, with the counters of the earlier ones that had its number.
+    pub(super) fn read_bucket<R>(
+        &self,
+        number: usize,
+        read: impl FnOnce(Option<&Arc<Bucket<M>>>, Totals) -> R,
+    ) -> R {
+        let state = self.state.locked();
+        let ended = state.ended.get(&number).copied().unwrap_or_default();
+        read(state.buckets.get(&number), ended)
     }
 
     fn execute(&self, order: &Order) -> Report {
         let mut state = self.state.locked();
         let is_current = order.revision == Some(state.revision);
         state.revision += 1;
-        state.buckets.retain(|_, bucket| !bucket.has_ended());
+        let State { buckets, ended, .. } = &mut *state;
+        for (number, bucket) in buckets.extract_if(.., |_, bucket| bucket.outbox.has_ended()) {
+            *ended.entry(number).or_default() += bucket.actors.totals();
+        }
         if is_current {
             self.apply(&mut state, order);
         }
@@ -280,22 +311,37 @@ impl<M: RemoteMessage> Host<M> {
             open: those(Bucket::is_open),
             running: those(|_| true),
             in_use: those(|bucket| bucket.actors.count() > 0),
+            unclaimed: those(Bucket::is_unclaimed),
+            epoch: state.epoch,
         }
     }
 
     fn apply(&self, state: &mut State<M>, order: &Order) {
         for (number, bucket) in &state.buckets {
-            bucket.predecessors.retain(&order.predecessors);
-            if order.open & only(*number) == 0 {
-                bucket.close();
+            let has = |buckets| buckets & only(*number) != 0;
+            let listed = || order.predecessors.iter().filter(|host| has(host.buckets));
+            (bucket.actors.inheritance).retain(|node| listed().any(|host| host.node == *node));
+
+            if has(order.duplicates) {
+                bucket.close(Closing::Duplicate);
+            } else if !has(order.open) {
+                bucket.close(Closing::Reassigned);
             }
         }
 
+        let mut term = None;
         for number in each(order.open) {
-            if !state.is_serving || state.buckets.contains_key(&number) {
-                continue;
-            }
-            match Bucket::open(&self.settings, &self.spawner, number, state.revision, order) {
+            let opened = match state.buckets.get(&number) {
+                _ if !state.is_serving => break,
+                Some(bucket) if bucket.is_unclaimed() => bucket.reopen(number, state.revision),
+                Some(_) => continue,
+                None => {
+                    let term = *term.get_or_insert_with(|| self.next_term(state, order));
+                    let place = (number, state.revision);
+                    Bucket::open(&self.settings, &self.spawner, place, order, term)
+                }
+            };
+            match opened {
                 Ok(bucket) => drop(state.buckets.insert(number, bucket)),
                 Err(error) => {
                     let keyed = &*self.settings.name;
@@ -307,31 +353,20 @@ impl<M: RemoteMessage> Host<M> {
         }
     }
 
-    fn publish_metrics(self: &Arc<Self>) {
-        let host = Arc::downgrade(self);
-        self.settings.node.system().metrics().add(move || {
-            let host = host.upgrade()?;
-            let buckets = host.buckets();
-            let open = buckets.iter().filter(|bucket| bucket.is_open()).count();
-            let actors: usize = buckets.iter().map(|bucket| bucket.actors.count()).sum();
+    /// Begins a term as a singleton does. The coordinator adds the epochs of the predecessors, which
+    /// gossip may not have delivered yet.
+    fn next_term(&self, state: &mut State<M>, order: &Order) -> Term {
+        let agent = self.settings.node.agent().clone();
+        let known = state.epoch.max(order.epoch).max(agent.epoch_seen());
+        let by_clock = u64::try_from(wall_clock().as_millis()).unwrap_or(u64::MAX);
+        let epoch = by_clock.max(known.saturating_add(1));
+        state.epoch = epoch;
 
-            let name = || [("name", host.settings.name.to_string().into())];
-            let gauge = |metric, help, value: usize| {
-                MetricFamily::gauge(metric, help).sample(name(), value as f64)
-            };
-            Some(vec![
-                gauge(
-                    "keyed_actors",
-                    "Actors of a keyed set on this node.",
-                    actors,
-                ),
-                gauge(
-                    "keyed_buckets",
-                    "Buckets of keys on this node, of 128.",
-                    open,
-                ),
-            ])
-        });
+        // Only a factory with a `Start` can read it.
+        if self.settings.provider.has_states {
+            task::detach(async move { agent.note_epoch(epoch).await });
+        }
+        Term { epoch }
     }
 }
 

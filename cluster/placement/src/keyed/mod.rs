@@ -7,22 +7,30 @@ mod actors;
 mod bucket;
 mod coordinator;
 mod host;
+mod metrics;
 mod orders;
 mod plan;
-mod predecessors;
 mod protocol;
 mod reports;
 
-use std::{fmt, sync::Arc, time::Duration};
+use std::{
+    fmt,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
 
 use treewarden_base::duration::capped;
 pub use treewarden_cluster::groups::KeyedHandle;
 use treewarden_cluster::{Node, remote::RemoteMessage, singleton::SingletonConfig};
-use treewarden_runtime::{Actor, Failure, Mailbox};
+use treewarden_runtime::{Actor, DeadLetterReason, Failure, Mailbox};
 use treewarden_supervisor::{Child, Shutdown, Supervisor};
 
-use self::actors::{BeforeStart, Spawner};
-use crate::log_limit::LogLimit;
+use self::actors::Spawner;
+pub use crate::handover::{Handoff, Origin, Start};
+use crate::handover::{Provider, Slot};
 
 /// The names of the buckets add a prefix and a number to this.
 const NAME_BYTES_MAX: usize = 128;
@@ -35,39 +43,11 @@ const NAME_BYTES_MAX: usize = 128;
 /// a supervisor as a child. A node that only calls them uses
 /// [`ClusterGroups::keyed`](treewarden_cluster::groups::ClusterGroups::keyed) with the same name.
 ///
-/// **State is only in memory.** It is lost when an actor fails, stops or moves. For state that must
-/// survive, use the durable entities of `treewarden::app`.
+/// **State is only in memory.** It is lost when an actor fails or stops, or its node crashes. With
+/// [`Handoff`], it survives moves and deploys. For state that must survive a crash, use the durable
+/// entities of `treewarden::app`.
 ///
-/// # Life of an actor
-///
-/// The first call to a key starts its actor. The actor runs until it stops itself, fails, is
-/// [idle](Self::idle_timeout) or moves. The next message then starts a new one, also if it is
-/// already in the mailbox. A failure is logged, and affects no other key.
-///
-/// A failed start is retried four times within a second. The queued tells then become dead letters,
-/// and the queued asks fail with `Dead`. The same applies to an actor that keeps exiting without
-/// handling a call, for example because it stops itself in `started`. A
-/// [start](Self::start_timeout) or a [cleanup](Self::shutdown_timeout) that hangs is killed.
-///
-/// # Moves and failures of nodes
-///
-/// Keys are hashed into 128 buckets, which are spread evenly over the nodes. Calls wait while their
-/// bucket has no holder, within their timeout and the handle's
-/// [limits](treewarden_cluster::groups::WaitLimits).
-///
-/// - When a bucket moves or its node stops gracefully, each actor has 5 seconds to handle the calls
-///   that any node has accepted for it, and to send its deferred replies. Within that time, it then
-///   handles the results of its tasks for up to 2 seconds. Its successor starts after it has stopped.
-///   If no other node can take the keys, the calls of the stopping node fail with `NoReceiver`
-///   instead of waiting.
-/// - An ask waits for the key's successor. If the old actor is waiting for that caller, even in a
-///   task, the move exceeds its time. Give such an ask a timeout below 2 seconds.
-/// - When a node crashes or is cut off, its keys start elsewhere after it is down and the
-///   [margin](SingletonConfig::margin) has passed. The asks that were sent to it fail with an error
-///   that is not safe to retry, and the tells that were sent to it may be lost.
-///
-/// A key has one actor at a time, under the same [conditions](treewarden_cluster::singleton) as a
-/// singleton has one holder.
+#[doc = include_str!("../../docs/keyed.md")]
 ///
 /// # Examples
 ///
@@ -122,28 +102,58 @@ struct Settings {
     shutdown_timeout: Duration,
     stall_timeout: Duration,
     move_interval: Duration,
-    log: LogLimit,
+    keys_max: usize,
+    active_keys: AtomicUsize,
+    provider: Arc<Provider>,
 }
 
 impl<M: RemoteMessage> Keyed<M> {
     /// Declares the keyed set `name`. The name has 1 to 128 bytes, and differs from those of the
     /// cluster's singletons and other keyed sets.
     ///
-    /// `factory` builds the actor of a key at each of its starts.
+    /// `factory` builds the actor of a key at each of its starts. Its state does not move; see
+    /// [`with_handoff`](Self::with_handoff).
     pub fn new<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
     where
         A: Actor<Msg = M>,
         F: Fn(String) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
+        let build = move |slot: Slot| factory(slot.key.to_string());
+        Self::with_factory(name, node, false, build)
+    }
+
+    /// Like [`new`](Self::new), for actors whose state moves with them.
+    ///
+    /// The active keys of a bucket start on its new host without a call. Each gets its state before any
+    /// message. For a [`Start`] without a state, use `State = ()`.
+    pub fn with_handoff<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
+    where
+        A: Handoff<Msg = M>,
+        F: Fn(String, Start<A::State>) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
+    {
+        let factory = Arc::new(factory);
+        let build = move |slot: Slot| {
+            let (factory, key) = (factory.clone(), slot.key.to_string());
+            slot.build(move |start| factory(key, start))
+        };
+        Self::with_factory(name, node, true, build)
+    }
+
+    fn with_factory<A, F, Fut>(name: &str, node: &Arc<Node>, has_states: bool, factory: F) -> Self
+    where
+        A: Actor<Msg = M>,
+        F: Fn(Slot) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
+    {
         let factory = Arc::new(factory);
         let system = node.system().clone();
-        let spawner = move |spec, before_start: BeforeStart, observer| {
+        let spawner = move |spec, slot: Slot, observer| {
             let factory = factory.clone();
             let start = move |_init| {
-                let key = before_start();
-                let factory = factory.clone();
-                async move { factory(key.await).await.map(Some) }
+                let (factory, slot) = (factory.clone(), slot.clone());
+                async move { factory(slot).await.map(Some) }
             };
             system.host(spec, start, observer)
         };
@@ -159,7 +169,9 @@ impl<M: RemoteMessage> Keyed<M> {
                 shutdown_timeout: Duration::from_secs(5),
                 stall_timeout: Duration::from_secs(5),
                 move_interval: Duration::from_millis(100),
-                log: LogLimit::default(),
+                keys_max: 1_000_000,
+                active_keys: AtomicUsize::new(0),
+                provider: Provider::new::<M>(node, name, has_states),
             },
             handle: node.groups().keyed(name),
             spawner: Arc::new(spawner),
@@ -204,7 +216,8 @@ impl<M: RemoteMessage> Keyed<M> {
     }
 
     /// Sets how long an actor that stops has for its tasks and [`Actor::stopped`] before it is killed.
-    /// The default is 5 seconds.
+    /// If no other node can take its key, it first has as long for its queued calls. The default is 5
+    /// seconds.
     pub fn shutdown_timeout(mut self, timeout: Duration) -> Self {
         self.settings.shutdown_timeout = capped(timeout);
         self
@@ -217,6 +230,17 @@ impl<M: RemoteMessage> Keyed<M> {
     /// were accepted before keep waiting. Other keys never wait for a full mailbox.
     pub fn stall_timeout(mut self, timeout: Duration) -> Self {
         self.settings.stall_timeout = capped(timeout);
+        self
+    }
+
+    /// Sets how many keys may be active on this node. The default is a million, which takes about 3 GB
+    /// in addition to their states.
+    ///
+    /// From 80% of the limit, the health check `keyed/NAME` is degraded. At the limit, an ask to a
+    /// further key fails with `Refused`, and a tell becomes a dead letter. Keys that move to this node
+    /// are not refused.
+    pub fn keys_max(mut self, count: usize) -> Self {
+        self.settings.keys_max = count;
         self
     }
 
@@ -246,6 +270,20 @@ impl<M: RemoteMessage> Keyed<M> {
 }
 
 impl Settings {
+    fn active_keys(&self) -> usize {
+        self.active_keys.load(Ordering::Relaxed)
+    }
+
+    /// Counts a dead letter for this keyed set, unless it is no call.
+    fn count_dead_letter(&self, reason: DeadLetterReason) {
+        if !matches!(
+            reason,
+            DeadLetterReason::Stale | DeadLetterReason::ReplyDiscarded
+        ) {
+            self.provider.dead_letters.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
     fn check(&self) -> Result<(), Failure> {
         if self.config.is_exclusive() {
             return Err(Failure::msg(

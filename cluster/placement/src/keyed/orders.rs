@@ -17,6 +17,7 @@ use super::{
     Settings,
     protocol::{Forward, Order, Outcome, Request, forward_target, host_on},
 };
+use crate::{log_limit::log_limited, succession::candidates};
 
 /// How long a host has to answer an order before it gets no further buckets.
 const ORDER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -29,7 +30,7 @@ pub(super) async fn send(
     detour: Option<NodeId>,
 ) -> Outcome {
     let Settings { name, node, .. } = settings;
-    let outcome = send_directly(settings, there, order.clone()).await;
+    let outcome = send_directly(settings, there, Some(order.clone())).await;
     let lacks_link =
         matches!(outcome, Outcome::Unknown) && !host_on(node, there, name).is_connected();
     let Some(detour) = detour.filter(|_| lacks_link) else {
@@ -51,16 +52,36 @@ pub(super) async fn send(
 pub(super) fn forwarder(settings: Arc<Settings>) -> Server<Forward> {
     Server::new(move |Forward { to, order, reply }| {
         let settings = settings.clone();
-        task::detach(async move { reply.send(send_directly(&settings, &to, order).await) });
+        task::detach(async move { reply.send(send_directly(&settings, &to, Some(order)).await) });
     })
 }
 
-async fn send_directly(settings: &Settings, there: &NodeId, order: Order) -> Outcome {
+/// Logs it if the oldest other host has another version of this protocol. Its coordinator would give
+/// this host no keys.
+pub(super) async fn check_version(settings: &Settings) {
+    let Settings { name, node, .. } = settings;
+    if let Some(oldest) = candidates(node, name, settings.config.role.as_ref()).first() {
+        send_directly(settings, oldest, None).await;
+    }
+}
+
+async fn send_directly(settings: &Settings, there: &NodeId, order: Option<Order>) -> Outcome {
     let host = host_on(&settings.node, there, &settings.name);
-    let asking = host.ask(|reply| Request::Order(order, reply));
+    let asking = host.ask(|reply| Request(order, reply));
     match asking.timeout(ORDER_TIMEOUT).await {
         Ok(report) => Outcome::Reported(report),
         Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) => Outcome::NoHost,
+        Err(RemoteAskError::NotOpened(OpenRefusal::WrongVersion { .. })) => {
+            log_limited!(
+                settings.provider,
+                warn,
+                "a host runs another release of Treewarden, so keys move only among the hosts of the \
+                 coordinator's release; finish the upgrade of all nodes",
+                keyed = &*settings.name,
+                %there
+            );
+            Outcome::Unknown
+        }
         Err(error) => {
             tracing::debug!(keyed = &*settings.name, %there, %error, "a host did not report its buckets");
             Outcome::Unknown

@@ -6,6 +6,7 @@
 //!   the start of a term, and shrink only with a report, or when the host has certainly stopped.
 //! * A bucket is assigned only if it may be open on no host. Each host on which it may still run
 //!   becomes a predecessor.
+//! * A bucket returns to the host that has closed it only if no other host may have it.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -43,11 +44,13 @@ struct Host {
     assigned: Buckets,
     may_be_open: Buckets,
     may_run: Buckets,
+    /// The buckets that it had open before this term, although another host has them.
+    duplicates: Buckets,
     /// The last report of this term.
     report: Option<Report>,
     /// Whether the last order failed.
     is_silent: bool,
-    /// The last order, without its revision.
+    /// The last order, without the fields that [`Planner::plan`] adds.
     sent: Order,
     /// When the next order is due even without a change. It is `None` while one is in flight.
     poll_at: Option<Duration>,
@@ -61,6 +64,7 @@ impl Host {
             assigned: 0,
             may_be_open: buckets,
             may_run: buckets,
+            duplicates: 0,
             report: None,
             is_silent: false,
             sent: Order::default(),
@@ -91,6 +95,9 @@ pub(super) struct Planner {
     hosts: BTreeMap<NodeId, Host>,
     /// The earliest time at which a further bucket with actors moves.
     next_move_at: Duration,
+    /// The buckets that no host has had, as far as this node knows.
+    unused: Buckets,
+    epoch: u64,
 }
 
 impl Planner {
@@ -100,13 +107,16 @@ impl Planner {
             move_interval,
             hosts: BTreeMap::new(),
             next_move_at: Duration::ZERO,
+            unused: Buckets::MAX,
+            epoch: 0,
         }
     }
 
     /// Records the standing of all members. A host that is missing counts as down.
     pub(super) fn observe(&mut self, now: Duration, members: &BTreeMap<NodeId, Standing>) {
         // A host gets buckets only after it has settled, so one that appears now has none.
-        for (node, standing) in members {
+        let may_be_hosts = members.iter().filter(|(_, it)| **it != Standing::Stopped);
+        for (node, standing) in may_be_hosts {
             let new_host = || Host::new(*standing, 0);
             self.hosts.entry(node.clone()).or_insert_with(new_host);
         }
@@ -114,6 +124,11 @@ impl Planner {
         let stopped_at = now.saturating_add(self.margin);
         self.hosts.retain(|node, host| {
             host.standing = members.get(node).copied().unwrap_or(Standing::Down);
+
+            // Only a coordinator knows which buckets a host has taken along.
+            if host.standing >= Standing::Down {
+                self.unused = 0;
+            }
             match host.standing {
                 Standing::Down => {
                     // It stays while membership lists it, or its margin would start again.
@@ -167,9 +182,13 @@ impl Planner {
         // Later, it loses those that it was ordered to open and does not have.
         if host.report.is_none() {
             host.assigned = report.open & !assigned_anywhere;
+            host.duplicates = assigned_anywhere;
         } else {
             host.assigned &= report.open | !host.sent.open;
         }
+        host.duplicates &= report.open;
+        self.unused &= !report.running;
+        self.epoch = self.epoch.max(report.epoch);
         host.may_be_open = report.open | host.assigned;
         host.may_run = report.running | host.assigned;
 
@@ -205,8 +224,13 @@ impl Planner {
             if host.standing != Standing::Down && host.poll_at.is_some_and(is_due) {
                 host.poll_at = None;
                 host.sent = order.clone();
-                let revision = host.report.as_ref().map(|report| report.revision);
-                orders.push((node.clone(), Order { revision, ..order }));
+                let order = Order {
+                    revision: host.report.as_ref().map(|report| report.revision),
+                    unused: self.unused,
+                    epoch: self.epoch,
+                    ..order
+                };
+                orders.push((node.clone(), order));
             }
         }
         orders
@@ -234,16 +258,23 @@ impl Planner {
         self.hosts.values().fold(0, |all, host| all | buckets(host))
     }
 
-    /// Assigns a vacant bucket to the host with the fewest, unless that host still runs it.
+    /// Assigns a vacant bucket to the host with the fewest. A host that still runs it comes last.
     fn assign(&mut self, bucket: usize) {
         // A cordoned host would keep the bucket, so the bucket waits for a host of the best standing.
         let serving = self.hosts.values().filter(|host| host.can_serve());
         let best = serving.map(|host| host.standing).min();
 
+        let may_run = |host: &Host| host.may_run & only(bucket) != 0;
+        let is_on_one_host = self.hosts.values().filter(|host| may_run(host)).count() == 1;
+        let can_reopen = |host: &Host| {
+            let unclaimed = host.report.as_ref().map_or(0, |report| report.unclaimed);
+            is_on_one_host && unclaimed & only(bucket) != 0
+        };
+
         let hosts = self.hosts.values_mut();
         let preferred = hosts.filter(|host| host.can_serve() && Some(host.standing) == best);
-        let free = preferred.filter(|host| host.may_run & only(bucket) == 0);
-        if let Some(host) = free.min_by_key(|host| host.load()) {
+        let free = preferred.filter(|host| !may_run(host) || can_reopen(host));
+        if let Some(host) = free.min_by_key(|host| (may_run(host), host.load())) {
             host.assigned |= only(bucket);
             host.may_be_open |= only(bucket);
             host.may_run |= only(bucket);
@@ -313,9 +344,10 @@ impl Planner {
                 _ => other,
             });
         Order {
-            revision: None,
             open: host.assigned,
             predecessors: predecessors.collect(),
+            duplicates: host.duplicates,
+            ..Order::default()
         }
     }
 }

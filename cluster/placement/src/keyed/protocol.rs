@@ -23,22 +23,13 @@ pub(super) fn only(bucket: usize) -> Buckets {
     1 << bucket
 }
 
+/// Its order is `None` if the sender only checks that the receiver has the same version.
 #[derive(Serialize, Deserialize)]
-pub(super) enum Request {
-    Order(Order, Reply<Report>),
-    /// Is answered when the host runs no actor for the key, and accepts no further call for it. It
-    /// refers to the bucket that the host had at this revision.
-    WhenStopped {
-        bucket: usize,
-        revision: u64,
-        key: String,
-        stopped: Reply<()>,
-    },
-}
+pub(super) struct Request(pub(super) Option<Order>, pub(super) Reply<Report>);
 
 impl RemoteMessage for Request {
     const NAME: &'static str = "treewarden/keyed";
-    const VERSION: u32 = 1;
+    const VERSION: u32 = 2;
 }
 
 /// Asks a host to pass an order on to a node to which the coordinator has no link.
@@ -51,7 +42,7 @@ pub(super) struct Forward {
 
 impl RemoteMessage for Forward {
     const NAME: &'static str = "treewarden/keyed-forward";
-    const VERSION: u32 = 1;
+    const VERSION: u32 = 2;
 }
 
 /// The result of sending an order.
@@ -74,6 +65,12 @@ pub(super) struct Order {
     pub(super) open: Buckets,
     /// The other hosts that may still run actors of this host's buckets.
     pub(super) predecessors: Vec<Predecessor>,
+    /// The buckets that another host has open too, so that no heir will claim them.
+    pub(super) duplicates: Buckets,
+    /// The buckets that no host has had.
+    pub(super) unused: Buckets,
+    /// The greatest epoch that a host has reported.
+    pub(super) epoch: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -95,6 +92,10 @@ pub(super) struct Report {
     pub(super) running: Buckets,
     /// The buckets that have actors.
     pub(super) in_use: Buckets,
+    /// The closed buckets that no heir has claimed, and that the host can open again.
+    pub(super) unclaimed: Buckets,
+    /// The greatest epoch of its buckets.
+    pub(super) epoch: u64,
 }
 
 /// Returns the name under which each host of the keyed set `name` serves requests.

@@ -21,18 +21,26 @@ const CHECKS_TOLERATED: u32 = 5;
 /// The length of a period of the log's limit.
 const CHECKS_PER_SUMMARY: u64 = 10;
 
-const REASON: &str = "buckets of keys have no reachable host";
+const REASONS: [&str; 2] = [
+    "buckets of keys have no reachable host",
+    "the host is near its limit of active keys",
+];
 
 /// Maintains the health check, and summarizes the log. Never returns.
 pub(super) async fn run(settings: &Settings) {
     let keyed = &*settings.name;
-    let reported = Arc::new(Mutex::new(None::<String>));
+    let reported = Arc::new(Mutex::new([None::<String>, None]));
     let weak = Arc::downgrade(&reported);
     let component = format!("keyed/{keyed}");
     settings.node.system().health().add(move || {
-        let cause = weak.upgrade()?.locked().clone();
-        let problem = |cause| HealthProblem::degraded(&component, REASON).with_detail(cause);
-        Some(Vec::from_iter(cause.map(problem)))
+        let causes = weak.upgrade()?.locked().clone();
+        let problems = REASONS
+            .into_iter()
+            .zip(causes)
+            .filter_map(|(reason, cause)| {
+                Some(HealthProblem::degraded(&component, reason).with_detail(cause?))
+            });
+        Some(problems.collect())
     });
 
     let mut failed_checks = [0; BUCKETS];
@@ -40,23 +48,31 @@ pub(super) async fn run(settings: &Settings) {
     loop {
         check += 1;
         sleep(CHECK_INTERVAL).await;
-        let cause = check_buckets(settings, &mut failed_checks);
-        let before = std::mem::replace(&mut *reported.locked(), cause.clone());
-        if let (None, Some(cause)) = (before, cause) {
-            tracing::warn!(keyed, cause, "{REASON}");
+        let causes = [
+            check_buckets(settings, &mut failed_checks),
+            check_keys(settings),
+        ];
+        let earlier = std::mem::replace(&mut *reported.locked(), causes.clone());
+        for (reason, change) in REASONS.into_iter().zip(earlier.into_iter().zip(causes)) {
+            if let (None, Some(cause)) = change {
+                tracing::warn!(keyed, cause, "{reason}");
+            }
         }
         if check.is_multiple_of(CHECKS_PER_SUMMARY) {
-            summarize(settings);
+            settings.provider.summarize_log();
         }
     }
 }
 
-/// Logs how many lines were omitted, and begins the next period.
-pub(super) fn summarize(settings: &Settings) {
-    let keyed = &*settings.name;
-    for (event, omitted) in settings.log.take_omitted() {
-        tracing::warn!(keyed, omitted, "further lines were omitted: {event}");
-    }
+/// Describes the number of active keys if it is near the limit.
+fn check_keys(settings: &Settings) -> Option<String> {
+    let (active, max) = (settings.active_keys(), settings.keys_max);
+    (active >= max - max / 5).then(|| {
+        format!(
+            "{active} of {max} are active, and further ones will be refused; set an `idle_timeout`, \
+             add nodes or raise `keys_max`"
+        )
+    })
 }
 
 /// Describes the buckets that have lacked a reachable host for too long, if there are any.

@@ -2,6 +2,8 @@
 
 mod actor;
 mod presence;
+mod reception;
+mod seat;
 mod tree_presence;
 
 use std::{
@@ -12,6 +14,7 @@ use std::{
     },
 };
 
+use tokio::sync::watch;
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::{
     Node,
@@ -24,7 +27,11 @@ use treewarden_runtime::{
 use treewarden_supervisor::{Child, Shutdown, ShutdownReport, Supervisor, TaskContext, Tree, keys};
 
 pub use self::actor::Singleton;
-use self::tree_presence::TreePresence;
+use self::{
+    seat::{Invitation, Occupant},
+    tree_presence::TreePresence,
+};
+pub use crate::handover::{Handoff, Origin, Start};
 use crate::succession::Succession;
 
 /// Returns a child that runs a supervision tree while this node is the holder of a singleton. For one
@@ -41,7 +48,8 @@ use crate::succession::Succession;
 ///
 /// If the tree runs nowhere for 10 seconds beyond the margin, the health check `singleton/NAME` is
 /// degraded on each node whose start fails or hangs. This child fails to start if this node already
-/// runs a singleton with its name, unless it is exclusive.
+/// runs a singleton with its name, unless it is exclusive, or if the node's metadata leaves no room
+/// for another singleton.
 ///
 /// An actor of the tree can [register](ClusterGroups::register) a cluster-wide name when it starts.
 /// That succeeds even if the entry of its predecessor is still visible.
@@ -77,21 +85,25 @@ pub fn child(
     let name = name.into();
     let presence = TreePresence::new(&node, &name, &config);
     let owner = Owner::Program(Arc::new(presence));
-    tree_child(name, node, config, owner, move |term, _deposed| make(term))
+    tree_child(name, node, config, owner, make)
 }
 
 /// Set when a holder must stop at once, because it has lost its majority or its lease. The next
 /// holder does not wait for it then.
-#[derive(Clone, Default)]
-struct Deposed(Arc<AtomicBool>);
+#[derive(Default)]
+struct Deposed(watch::Sender<bool>);
 
 impl Deposed {
     fn set(&self) {
-        self.0.store(true, Ordering::Relaxed);
+        self.0.send_replace(true);
     }
 
     fn is_set(&self) -> bool {
-        self.0.load(Ordering::Relaxed)
+        *self.0.borrow()
+    }
+
+    async fn until_set(&self) {
+        let _ = self.0.subscribe().wait_for(|is_set| *is_set).await;
     }
 }
 
@@ -103,15 +115,43 @@ enum Owner {
     Program(Arc<TreePresence>),
     /// The supervisor of a [`Singleton`], which also runs its checks. If the tree exits on its own,
     /// the next candidate starts at once.
-    Singleton,
+    Singleton(Arc<dyn Occupant>),
 }
 
 impl Owner {
     fn presence(&self) -> Option<&TreePresence> {
         match self {
             Self::Program(presence) => Some(presence),
-            Self::Singleton => None,
+            Self::Singleton(_) => None,
         }
+    }
+
+    fn seat(&self) -> Option<&dyn Occupant> {
+        match self {
+            Self::Program(_) => None,
+            Self::Singleton(seat) => Some(&**seat),
+        }
+    }
+
+    async fn next_invitation(&self) -> (&dyn Occupant, Invitation) {
+        match self.seat() {
+            Some(seat) => (seat, seat.next_invitation().await),
+            None => std::future::pending().await,
+        }
+    }
+
+    async fn until_passed_over(&self) {
+        if let Some(seat) = self.seat() {
+            seat.until_passed_over().await;
+        }
+    }
+
+    /// Shuts the tree down, after the handover of a [`Singleton`].
+    async fn close(&self, tree: Option<Tree>, deposed: &Deposed) -> Option<ShutdownReport> {
+        if let Some(seat) = self.seat() {
+            seat.hand_over(tree.clone(), deposed).await;
+        }
+        Some(tree?.shutdown().await)
     }
 
     fn end_start(&self) {
@@ -126,7 +166,7 @@ fn tree_child(
     node: Arc<Node>,
     config: SingletonConfig,
     owner: Owner,
-    make: impl Fn(Term, Deposed) -> Supervisor + Send + Sync + 'static,
+    make: impl Fn(Term) -> Supervisor + Send + Sync + 'static,
 ) -> Child {
     let make = Arc::new(make);
     let last_tree = LastTree::default();
@@ -141,7 +181,7 @@ fn tree_child(
             // A duplicate must fail before it publishes a candidacy.
             let _declaration = owner.presence().map(TreePresence::declare).transpose()?;
 
-            let election = node.singleton_of_tree(&name, config);
+            let election = node.singleton_of_tree(&name, config)?;
             let succession = Succession::follow(&node, &election, &cx);
             serve(
                 cx,
@@ -255,7 +295,7 @@ async fn serve(
     succession: Succession,
     groups: ClusterGroups,
     owner: &Owner,
-    make: Arc<impl Fn(Term, Deposed) -> Supervisor>,
+    make: Arc<impl Fn(Term) -> Supervisor>,
     last_tree: LastTree,
 ) -> Result<(), Failure> {
     // If the previous incarnation was killed, its tree may still be running, and must not overlap
@@ -272,8 +312,7 @@ async fn serve(
     // While this guard exists, the tree's actors can register a name whose entry from the previous
     // holder is still visible.
     let mut name_precedence = None;
-    let mut deposed = Deposed::default();
-    let held = Held::show(&system, &election);
+    let held = Held::show(&system, &election, owner);
     loop {
         let is_start_pending = owner.presence().is_some_and(TreePresence::is_start_pending);
         tokio::select! {
@@ -285,9 +324,8 @@ async fn serve(
                         presence.begin_start(&cx);
                     }
 
-                    // Each term gets a new flag, because the previous term may have set its own.
-                    deposed = Deposed::default();
-                    let supervisor = make(term, deposed.clone());
+                    election.release();
+                    let supervisor = make(term);
 
                     // The mark comes first, because an actor may register as soon as it is launched.
                     let launched = LastTree::default();
@@ -305,7 +343,7 @@ async fn serve(
                 Some(SingletonCommand::Stop) => {
                     drop(name_precedence.take());
                     owner.end_start();
-                    stop(&mut tree, &election, &deposed).await;
+                    stop(&mut tree, &mut election, owner, Told::ToStop).await;
                     held.set(false);
                     election.stopped();
                 }
@@ -322,24 +360,26 @@ async fn serve(
                 held.set(false);
                 election.stopped();
 
-                if let Owner::Singleton = owner {
+                if let Owner::Singleton(_) = owner {
                     election.resign();
                 }
                 return Err(Failure::msg(format!("the tree of the singleton ended: {reason}")));
             }
-            () = cx.cancelled() => break,
+
+            // An heir stays a candidate, because it may be the last node that can handle its tells.
+            () = cx.cancelled(), if !election.is_reserved() => break,
+            (seat, invitation) = owner.next_invitation() => {
+                let accepts = tree.0.is_none() && !cx.is_cancelled() && election.reserve();
+                seat.answer(invitation, accepts);
+            }
+            () = owner.until_passed_over(), if election.is_reserved() => election.release(),
         }
     }
 
     owner.end_start();
     succession.step_down();
     if tree.0.is_some() {
-        // The election continues, because the node can lose its majority or its lease in the handover.
-        tokio::select! {
-            biased;
-            report = tree.close() => log_stop(&election, report),
-            _stop = election.next() => stop(&mut tree, &election, &deposed).await,
-        }
+        stop(&mut tree, &mut election, owner, Told::Nothing).await;
     }
 
     // The work has stopped, so the next candidate can start at once. Dropping the election would
@@ -355,10 +395,11 @@ struct Held {
     is_held: Arc<AtomicBool>,
     system: System,
     path: Arc<str>,
+    owner: Owner,
 }
 
 impl Held {
-    fn show(system: &System, election: &SingletonElection) -> Self {
+    fn show(system: &System, election: &SingletonElection, owner: &Owner) -> Self {
         let held = Arc::new(AtomicBool::new(false));
         let weak = Arc::downgrade(&held);
         let name = election.name().to_owned();
@@ -383,12 +424,16 @@ impl Held {
             is_held: held,
             system: system.clone(),
             path: path.into(),
+            owner: owner.clone(),
         }
     }
 
     fn set(&self, is_held: bool) {
         if self.is_held.swap(is_held, Ordering::Relaxed) == is_held {
             return;
+        }
+        if let Some(seat) = self.owner.seat() {
+            seat.set_in_term(is_held);
         }
         self.system.emit_event(|| {
             let path = self.path.clone();
@@ -411,10 +456,32 @@ impl Drop for Held {
     }
 }
 
+/// The last command of the election.
+#[derive(PartialEq)]
+enum Told {
+    Nothing,
+    ToStop,
+}
+
 /// Shuts the tree down gracefully, but kills it once another member may start the singleton.
-async fn stop(tree: &mut TreeGuard, election: &SingletonElection, deposed: &Deposed) {
-    // The tree reads this flag while it stops. A deposed holder does not work off its mailbox,
-    // because its successor does not wait for it.
+async fn stop(tree: &mut TreeGuard, election: &mut SingletonElection, owner: &Owner, told: Told) {
+    let deposed = Deposed::default();
+    let mut closing = Box::pin(owner.close(tree.0.clone(), &deposed));
+
+    // The election continues, because the node can lose its majority or its lease in the handover.
+    if told == Told::Nothing {
+        tokio::select! {
+            biased;
+            report = &mut closing => {
+                tree.0 = None;
+                return log_stop(election, report);
+            }
+            _stop = election.next() => {}
+        }
+    }
+
+    // A deposed holder does not work off its mailbox, because its successor does not wait for it.
+    let election = &*election;
     let follow_election = async {
         if election.is_handing_over() {
             election.deposed().await;
@@ -426,7 +493,7 @@ async fn stop(tree: &mut TreeGuard, election: &SingletonElection, deposed: &Depo
     let report = tokio::select! {
         biased;
         never = follow_election => match never {},
-        report = tree.close() => report,
+        report = closing => report,
         () = election.lapsed() => {
             let singleton = election.name();
             if election.is_exclusive() {
@@ -438,6 +505,7 @@ async fn stop(tree: &mut TreeGuard, election: &SingletonElection, deposed: &Depo
             None
         }
     };
+    tree.0 = None;
     log_stop(election, report);
 }
 

@@ -18,6 +18,7 @@ use treewarden_cluster::{
 use treewarden_runtime::{AddressState, Failure, HealthProblem};
 use treewarden_supervisor::TaskContext;
 
+use super::seat::SingletonSeat;
 use crate::succession::Succession;
 
 /// How long the work may be missing beyond the margin before that is reported.
@@ -38,16 +39,19 @@ pub(super) struct Presence {
 }
 
 impl Presence {
-    pub(super) async fn run<M: RemoteMessage>(self, cx: TaskContext) -> Result<(), Failure> {
+    pub(super) async fn run<M: RemoteMessage>(
+        self,
+        cx: TaskContext,
+        seat: Arc<SingletonSeat<M>>,
+    ) -> Result<(), Failure> {
         let _declaration = self.declare()?;
         let _steps_down = StepDownOnDrop(&self);
-        cx.ready();
 
         let reason = "the actor of the singleton does not start";
         let is_running = || self.has_running_actor::<M>();
         tokio::select! {
             biased;
-            () = cx.cancelled() => Ok(()),
+            attended = seat.attend(|| cx.ready(), cx.cancelled()) => attended,
             never = self.report_failing_starts(reason, &is_running) => match never {},
         }
     }

@@ -316,7 +316,7 @@ impl Actor for SelfCaller {
 
 #[test]
 fn holder_that_tells_its_own_name_does_not_delay_its_handover() {
-    let with_backlog = (vec![0, 2, 3], vec![Ok(0), Ok(2), Ok(3), Ok(1)]);
+    let with_backlog = (vec![0, 2, 3], vec![Ok(0), Err(1), Ok(2), Ok(3)]);
     let without_backlog = (vec![0], vec![Ok(0), Err(1)]);
     for (numbers, expected) in [with_backlog, without_backlog] {
         let mut service = Service::new(0, Duration::ZERO);

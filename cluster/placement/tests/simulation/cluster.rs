@@ -15,7 +15,6 @@ use treewarden_cluster::agent::{Agent, AgentHandle, ResolveFuture, Resolver, See
 use treewarden_cluster::membership::{Config, State};
 use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::LinkConfig;
-use treewarden_cluster::singleton::{SingletonConfig, SingletonElection};
 use treewarden_runtime::MessageContext;
 use treewarden_runtime::plumbing::YieldNow;
 
@@ -82,7 +81,6 @@ struct Member {
     agent: AgentHandle,
     /// `None` for a watcher.
     program: Option<Program>,
-    _idle_elections: Vec<SingletonElection>,
     is_paused: bool,
 }
 
@@ -95,7 +93,6 @@ pub(super) struct Cluster {
     pub(super) preset: Preset,
     pub(super) seeds: Seeds,
     pub(super) members_min: Option<usize>,
-    pub(super) publishes_candidacies: bool,
     pub(super) leave_linger: Option<Duration>,
     /// Whether the next node starts without seeds, and so founds the cluster.
     pub(super) founds: bool,
@@ -125,7 +122,6 @@ impl Cluster {
             seeds: Seeds::First(machines),
             name: Arc::default(),
             members_min: None,
-            publishes_candidacies: true,
             leave_linger: None,
             founds: false,
             addresses: (0..machines).map(address).collect(),
@@ -295,21 +291,10 @@ impl Cluster {
             (program.node.agent().clone(), Some(program))
         });
 
-        // So many candidacies do not fit into a record.
-        let mut idle_elections = Vec::new();
-        if let Some(program) = program.as_ref().filter(|_| !self.publishes_candidacies) {
-            let elect = |number| {
-                let name = format!("~idle/{number}");
-                program.node.singleton(&name, SingletonConfig::default())
-            };
-            idle_elections = process.block_on(async { (0..130).map(elect).collect() });
-        }
-
         self.members[machine] = Some(Member {
             process,
             agent,
             program,
-            _idle_elections: idle_elections,
             is_paused: false,
         });
     }
@@ -328,14 +313,18 @@ impl Cluster {
         let begin = |machine: &usize| self.begin_stop(*machine, order);
         let stops: Vec<_> = machines.iter().map(begin).collect();
         for (machine, stopping) in machines.iter().zip(stops) {
-            self.join(stopping);
-            self.members[*machine] = None;
-            self.name.0.locked().remove(&self.addresses[*machine]);
+            self.end_stop(*machine, stopping);
         }
 
         let terms = self.journal.terms.locked().clone();
         let has_cleaned_up = affected.into_iter().all(|term| terms[term].has_cleaned_up);
         assert!(has_cleaned_up, "the cleanup was cut short");
+    }
+
+    pub(super) fn end_stop(&mut self, machine: usize, stopping: oneshot::Receiver<()>) {
+        self.join(stopping);
+        self.members[machine] = None;
+        self.name.0.locked().remove(&self.addresses[machine]);
     }
 
     pub(super) fn begin_stop(&mut self, machine: usize, order: Stop) -> oneshot::Receiver<()> {

@@ -37,7 +37,7 @@ enum Msg {
     Job(Call),
     /// Takes 20 ms, and is then sent to the same singleton again.
     Repeat,
-    /// Outlasts the time for which a stopping singleton keeps its name.
+    /// Outlasts the time for which a moving singleton handles its mailbox.
     Delay,
     Notice,
     Ping(Reply<()>),
@@ -74,7 +74,6 @@ impl Actor for Partner {
             }
             Msg::Repeat => {
                 sleep(SECOND / 50).await;
-                // The handover ends the repetition by returning this tell.
                 let _ = self.myself.tell(Msg::Repeat).await;
             }
             Msg::Delay => sleep(2 * SECOND + SECOND / 5).await,
@@ -141,7 +140,7 @@ impl Pair {
         });
     }
 
-    /// Sends a backlog that a singleton which stops now handles without its name.
+    /// Sends a backlog that a singleton which stops now passes to its heir.
     fn send_late_backlog(&mut self, machine: usize, name: &'static str, call: Call) {
         self.cluster.on(machine, async move |program| {
             let partner = program.node.groups().named(name);
@@ -153,6 +152,7 @@ impl Pair {
     /// Stops these machines together, and returns the number of jobs that have succeeded.
     fn stop(&mut self, machines: &[usize], order: Stop) -> usize {
         self.cluster.stop_together(machines, order);
+        self.cluster.run_for(8 * SECOND);
         self.jobs.load(Ordering::Relaxed)
     }
 }
@@ -190,7 +190,7 @@ fn singletons_of_two_stopping_nodes_can_tell_each_other() {
 
 #[test]
 fn local_sender_continues_if_the_old_holder_waits_for_it() {
-    // Each backlog outlasts the time for which the singleton keeps its name.
+    // Each backlog outlasts the time for which the old holder handles it.
     for call in [Call::Ask, Call::AskWithProgress] {
         for order in ORDERS {
             let mut pair = Pair::new(0);
@@ -211,9 +211,7 @@ fn remote_sender_continues_if_the_old_holder_waits_for_it() {
             let mut pair = Pair::new(1);
             pair.send_late_backlog(1, "y", Call::Tell);
             pair.send_late_backlog(0, "x", call);
-            pair.stop(&[0], order);
-            pair.cluster.run_for(10 * SECOND);
-            let jobs = pair.jobs.load(Ordering::Relaxed);
+            let jobs = pair.stop(&[0], order);
             assert_eq!(jobs, 2 * JOBS, "{call:?}, {order:?}");
         }
     }
@@ -333,7 +331,7 @@ impl Pair {
 }
 
 #[test]
-fn cycle_of_a_handover_is_found_through_several_nodes() {
+fn old_holder_can_wait_for_a_sender_through_several_nodes() {
     let mut pair = Pair::new(0);
     pair.register(1, "first", "second", Relay);
     pair.register(1, "second", "third", Relay);
@@ -347,38 +345,19 @@ fn cycle_of_a_handover_is_found_through_several_nodes() {
 fn actor_of_a_key_continues_if_the_old_holder_waits_for_it() {
     for host in [0, 1] {
         let mut pair = Pair::new(0);
-        pair.cluster.on(host, async |program| {
-            let groups = program.node.groups();
-            let factory = move |_| ready(Ok(Reflector(groups.named("z"))));
-            let keyed = Keyed::new("keys", &program.node, factory);
-            program.tree.start_child(keyed).await.unwrap();
-        });
+        for machine in [host, SPARE] {
+            pair.cluster.on(machine, async |program| {
+                let groups = program.node.groups();
+                let factory = move |_| ready(Ok(Reflector(groups.named("z"))));
+                let keyed = Keyed::new("keys", &program.node, factory);
+                program.tree.start_child(keyed).await.unwrap();
+            });
+        }
         let key = |program: &Program| program.node.groups().keyed("keys").of(7);
         pair.declare_z(key, identity);
         pair.send_late_backlog(0, "z", Call::Ask);
         assert_eq!(pair.stop(&[0], Stop::TreeFirst), JOBS, "host {host}");
     }
-}
-
-#[test]
-fn sender_on_a_node_outside_the_cycle_waits_for_the_next_holder() {
-    let mut pair = Pair::new(0);
-    pair.register(1, "worker", "z", Reflector);
-    pair.register(SPARE, "bystander", "z", Reflector);
-    pair.declare_z(|program| program.node.groups().named("worker"), identity);
-    pair.send_late_backlog(0, "z", Call::Ask);
-
-    let tree = pair.cluster.program(0).tree.clone();
-    let stopping = async move { tree.terminate_child("z").await.unwrap() };
-    let _stopping = pair.cluster.spawn(0, stopping);
-    pair.cluster.run_for(2 * SECOND + SECOND / 2);
-    assert!(pair.jobs.load(Ordering::Relaxed) < JOBS);
-
-    pair.cluster.on(1, async |program| {
-        let bystander = program.node.groups().named("bystander");
-        bystander.ask(Msg::Ping).await.unwrap();
-    });
-    assert_eq!(pair.jobs.load(Ordering::Relaxed), JOBS);
 }
 
 /// Asks its peer before it handles any message.
@@ -468,7 +447,7 @@ fn tell_reaches_the_next_holder_if_the_last_stopped_waits_for_it() {
 }
 
 #[test]
-fn overloaded_singleton_withdraws_its_name_before_its_backlog_is_too_long() {
+fn overloaded_singleton_loses_no_tell_in_its_move() {
     let mut pair = Pair::new(1);
     let groups = pair.cluster.program(0).node.groups();
     let producer = pair.cluster.spawn(0, async move {
@@ -490,7 +469,7 @@ fn overloaded_singleton_withdraws_its_name_before_its_backlog_is_too_long() {
 }
 
 #[test]
-fn singleton_that_is_never_idle_keeps_its_name_for_two_seconds() {
+fn singleton_that_is_never_idle_moves_within_two_seconds() {
     let time = Pair::new(1).cluster.on(0, async |program| {
         let partner = program.node.groups().named("x");
         assert!(partner.tell(Msg::Repeat).await.is_ok());
@@ -499,5 +478,5 @@ fn singleton_that_is_never_idle_keeps_its_name_for_two_seconds() {
         program.tree.shutdown().await;
         began.elapsed()
     });
-    assert!((2 * SECOND..3 * SECOND).contains(&time), "{time:?}");
+    assert!(time < 2 * SECOND, "{time:?}");
 }

@@ -7,11 +7,12 @@ use std::time::Duration;
 use treewarden_base::lease::{Lease, LeaseFuture, Token};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
+use treewarden_placement::singleton;
+use treewarden_supervisor::Supervisor;
 use treewarden_test_support::lease_server::Server;
-use treewarden_test_support::seeds::for_seeds;
 
 use super::cluster::{Cluster, Kind, SECOND};
-use super::program::{LEADER, Program};
+use super::program::Program;
 
 /// Starts two nodes, of which only the younger is a candidate. In every round, the cluster checks
 /// that the singleton runs only once.
@@ -63,99 +64,27 @@ fn older_candidate_waits_for_a_holder_whose_list_has_disappeared() {
     assert_eq!(cluster.holder(), Some(0));
 }
 
-fn remove_singleton(cluster: &mut Cluster, machine: usize) {
-    cluster.note(format!("remove the singleton from {machine}"));
-    cluster.on(machine, async |program| {
-        program.tree.terminate_child(LEADER).await.unwrap();
-        program.tree.delete_child(LEADER).await.unwrap();
+#[test]
+fn singleton_that_does_not_fit_the_metadata_fails_to_start() {
+    let mut cluster = younger_holder();
+    let (count, error) = cluster.on(0, async |program| {
+        let mut count = 0;
+        loop {
+            let node = program.node.clone();
+            let tree = |_| Supervisor::one_for_one("empty");
+            let child = singleton::child(count.to_string(), node, Default::default(), tree);
+            match program.tree.start_child(child).await {
+                Ok(_) => count += 1,
+                Err(error) => break (count, format!("{error:?}")),
+            }
+        }
     });
-}
+    assert!(count >= 90, "{count}");
+    assert!(error.contains("shorten the node's metadata"), "{error}");
 
-/// Starts nodes without the singleton, oldest first, with this many other elections each.
-fn with_elections(seed: u64, counts: &[usize]) -> (Cluster, Vec<SingletonElection>) {
-    let mut cluster = Cluster::new(seed, counts.len(), SECOND / 2);
-    let mut elections = Vec::new();
-    for (machine, count) in counts.iter().enumerate() {
-        cluster.start(machine, Kind::Plain);
-        elections.extend(add_elections(&mut cluster, machine, *count));
-    }
-    (cluster, elections)
-}
-
-#[test]
-fn older_node_whose_list_does_not_fit_blocks_no_singleton() {
-    for counts in [[130, 0, 0], [130, 130, 130]] {
-        let (mut cluster, _elections) = with_elections(1, &counts);
-        cluster.on(2, Program::add_singleton);
-        cluster.run_for(5 * SECOND);
-        assert_eq!(cluster.holder(), Some(2));
-
-        // The holder keeps the singleton until it gives it up.
-        assert_eq!(add_older_candidate(&mut cluster), Some(2));
-        assert_eq!(cluster.journal.terms.locked().len(), 1);
-        remove_singleton(&mut cluster, 2);
-        cluster.run_for(5 * SECOND);
-        assert_eq!(cluster.holder(), Some(0));
-
-        cluster.on(2, Program::add_singleton);
-        cluster.run_for(5 * SECOND);
-        assert_eq!(cluster.holder(), Some(0));
-        remove_singleton(&mut cluster, 0);
-        cluster.run_for(5 * SECOND);
-        assert_eq!(cluster.holder(), Some(2));
-    }
-}
-
-#[test]
-fn older_node_waits_for_a_hidden_holder_until_that_is_down() {
-    let (mut cluster, _elections) = with_elections(1, &[130, 0, 130]);
-    cluster.on(2, Program::add_singleton);
     cluster.run_for(5 * SECOND);
-    assert_eq!(cluster.holder(), Some(2));
-
-    // Neither node can learn anything about the candidacies of the other.
-    cluster.cut_path([0, 2], true);
-    assert_eq!(add_older_candidate(&mut cluster), Some(2));
-
-    cluster.kill(2);
-    cluster.run_until("the failover", |cluster| cluster.holder() == Some(0));
-}
-
-#[test]
-fn one_holder_runs_while_hidden_candidates_come_and_go() {
-    const MACHINES: usize = 4;
-    for_seeds(5, |seed| {
-        let mut cluster = Cluster::new(seed, MACHINES, SECOND / 2);
-        for machine in 0..MACHINES {
-            cluster.publishes_candidacies = cluster.random.one_in(4);
-            cluster.start(machine, Kind::Plain);
-            cluster.delay_packets(machine, SECOND / 20);
-            cluster.run_for(SECOND);
-        }
-
-        let mut is_candidate = [false; MACHINES];
-        for step in 1..=30 {
-            let machine = cluster.random.below(MACHINES);
-            match cluster.random.below(5) {
-                0 => cluster.stall_links_for(machine, 3 * SECOND),
-                1 => cluster.reset(&cluster.sockets()),
-                _ if std::mem::take(&mut is_candidate[machine]) => {
-                    remove_singleton(&mut cluster, machine);
-                }
-                _ => {
-                    cluster.note(format!("add the singleton to {machine}"));
-                    cluster.on(machine, Program::add_singleton);
-                    is_candidate[machine] = true;
-                }
-            }
-
-            let pause = cluster.random.duration_below(3 * SECOND);
-            cluster.run_for(pause);
-            if step % 5 == 0 && is_candidate.contains(&true) {
-                cluster.run_until("a holder runs", |cluster| cluster.holder().is_some());
-            }
-        }
-    });
+    assert_eq!(cluster.holder(), Some(1));
+    assert_eq!(cluster.journal.terms.locked().len(), 1);
 }
 
 #[derive(Debug, Default)]

@@ -15,7 +15,7 @@ use treewarden_supervisor::{Child, Restart, Supervisor};
 use treewarden_test_support::lease_server::{Fault, Server};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
-use super::program::Job;
+use super::program::{Job, Worker};
 use super::rooms::Rooms;
 
 /// Counts the cleanups that have finished.
@@ -281,4 +281,28 @@ fn repeated_start_of_a_running_child_is_not_refused_by_a_busy_host() {
         let runs = matches!(error, StartError::Refused(Refusal::AlreadyRunning { .. }));
         assert!(runs, "{error}");
     });
+}
+
+#[test]
+fn arguments_of_a_placed_child_can_contain_a_client() {
+    let mut cluster = Cluster::new(0, 2, Duration::ZERO);
+    (0..2).for_each(|machine| cluster.start(machine, Kind::Plain));
+    cluster.on(1, async |program| {
+        let kinds = Kinds::new().actor::<Job, ActorHandle<Job>>("tidy", |id, client| {
+            client.try_tell(Job::Count).unwrap();
+            Tidy::default().child(id)
+        });
+        let host = host("host", program.node, kinds);
+        program.tree.start_child(host).await.unwrap();
+    });
+    cluster.run_for(3 * SECOND);
+
+    let other = cluster.program(1).node.id();
+    cluster.on(0, async move |program| {
+        let worker = program.node.system().spawn(Worker(program.journal));
+        let client = ActorHandle::from(worker);
+        let started = start::<Job>(&program.node, &other, "tidy", "a", &client, SECOND);
+        started.await.unwrap();
+    });
+    cluster.until_counted(1);
 }

@@ -7,10 +7,11 @@
 //! | `cluster` | Starts, stops and faults, and the checks that go with them |
 //! | `cases` | One test for each rule |
 //! | `calls` | Calls through the handle of a `Singleton` while it moves |
-//! | `cycles` | Handovers of singletons that wait for their own callers |
+//! | `cycles`, `receptions` | Handovers of singletons that wait for their own callers |
 //! | `floods` | Actors that wait for a sender on another node, which fills their mailboxes |
 //! | `elections` | Holders whose candidacies are not published, and lease providers that panic |
 //! | `keyed` | The actors of a `Keyed`: their lives, their moves, and calls between them |
+//! | `handoffs`, `tallies` | The state and the unhandled tells of an actor that moves; the actor for that |
 //! | `topics`, `directory` | Topics across nodes; snapshots and watches of names and groups |
 //! | `routes` | Group routers and names beside nodes that are dead or hang, and other types |
 //! | `needless_waits` | Calls by name that no change of the directory could help |
@@ -30,7 +31,6 @@
 //! The network is that of the simulation of `App`. It is included by path, so that these tests do
 //! not have to build that crate.
 
-mod buffers;
 mod calls;
 mod cases;
 mod cluster;
@@ -38,6 +38,7 @@ mod cycles;
 mod directory;
 mod elections;
 mod floods;
+mod handoffs;
 mod histories;
 mod holders;
 mod host_replies;
@@ -53,12 +54,14 @@ mod network;
 mod process;
 mod program;
 mod quorum;
+mod receptions;
 mod rooms;
 mod routes;
 mod scale;
 #[path = "../../../../app/src/testkit/simulation/socket.rs"]
 mod socket;
 mod stop_order;
+mod tallies;
 mod topics;
 mod trees;
 mod warnings;

@@ -1,6 +1,6 @@
 //! The program of a simulated node, with the default settings.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -46,6 +46,8 @@ pub(super) struct Journal {
     pub(super) failing: Mutex<Vec<usize>>,
     /// The number of `Job::Count` messages that workers have handled.
     pub(super) counted: AtomicU64,
+    /// Whether the trees give up as by default, instead of never.
+    pub(super) has_default_intensity: AtomicBool,
 }
 
 /// Asks the singleton for the index of its term.
@@ -158,7 +160,10 @@ impl Program {
     pub(super) async fn start(machine: usize, config: NodeConfig, journal: Arc<Journal>) -> Self {
         let system = System::new("test");
         let node = Arc::new(Node::start(&system, config).await.unwrap());
-        let tree = Supervisor::one_for_one("app").intensity(u32::MAX, Duration::from_secs(1));
+        let mut tree = Supervisor::one_for_one("app");
+        if !journal.has_default_intensity.load(Ordering::Relaxed) {
+            tree = tree.intensity(u32::MAX, Duration::from_secs(1));
+        }
         let tree = tree.start(&system).await.unwrap();
 
         let worker = system.spawn(Worker(journal.clone()));

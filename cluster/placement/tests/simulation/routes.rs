@@ -4,13 +4,14 @@ use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, sleep, timeout};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::groups::{GroupError, WaitLimits};
 use treewarden_cluster::membership::Metadata;
-use treewarden_cluster::remote::{OpenRefusal, RemoteAskError};
+use treewarden_cluster::remote::{OpenRefusal, RemoteAskError, RemoteRef};
 use treewarden_placement::singleton::Singleton;
-use treewarden_runtime::{Mailbox, Routing, SpawnOptions};
+use treewarden_runtime::{Actor, Context, Failure, Mailbox, Reply, Routing, SpawnOptions};
 use treewarden_supervisor::{Backoff, Child, Supervisor};
 
 use super::cluster::{Cluster, Kind, SECOND};
@@ -402,4 +403,53 @@ fn first_scrape_has_the_current_gossip_counters() {
     let metrics = cluster.inspect(0, |program| program.node.system().metrics().read());
     let gossip = metrics.iter().find(|family| family.name == "gossip_total");
     assert!(gossip.unwrap().samples[0].value > 0.0);
+}
+
+#[test]
+fn router_uses_a_worker_that_has_just_been_spawned() {
+    let mut cluster = three_idle_nodes();
+    cluster.on(0, async |program| {
+        let worker = program.node.system().spawn(Worker(program.journal));
+        let groups = program.node.groups();
+        groups.join("new", &worker).unwrap();
+        let router = groups.router("new", Routing::RoundRobin);
+        router.try_tell(Job::Count).unwrap();
+    });
+    cluster.until_counted(1);
+}
+
+#[test]
+fn reply_that_a_full_link_has_returned_knows_its_asker() {
+    struct Dispatcher(RemoteRef<WhichTerm>, UnboundedSender<WhichTerm>);
+
+    impl Actor for Dispatcher {
+        type Msg = WhichTerm;
+        type Error = Failure;
+
+        async fn handle(&mut self, job: WhichTerm, _: &mut Context<Self>) -> Result<(), Failure> {
+            if let Err(error) = self.0.try_tell(job) {
+                assert!(self.1.send(error.into_message()).is_ok());
+            }
+            Ok(())
+        }
+    }
+
+    let mut cluster = three_nodes();
+    let other = cluster.program(1).node.id();
+    cluster.stall_links(1, true);
+    cluster.on(0, async move |program| {
+        let (sender, mut returned) = unbounded_channel();
+        let remote = program.node.remote(&other, "anything");
+        while remote.try_tell(WhichTerm(Reply::from_fn(|_| {}))).is_ok() {}
+
+        let dispatcher = program.node.system().spawn(Dispatcher(remote, sender));
+        assert!(
+            dispatcher
+                .ask(WhichTerm)
+                .timeout(SECOND / 10)
+                .await
+                .is_err()
+        );
+        assert!(returned.recv().await.unwrap().0.is_abandoned());
+    });
 }

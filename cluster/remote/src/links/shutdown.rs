@@ -3,10 +3,9 @@
 use std::{
     future::poll_fn,
     sync::{Arc, atomic::Ordering},
-    time::Duration,
 };
 
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::NodeId;
 
@@ -22,9 +21,6 @@ use crate::{
 
 /// The timeout of a flush, as a multiple of the `close_timeout`.
 const FLUSH_TIMEOUT_FACTOR: u32 = 5;
-
-/// The interval at which a flush checks for confirmations.
-const FLUSH_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Keeps the links from accepting the application's messages until it is dropped.
 struct Flush<'l>(&'l Shared);
@@ -66,8 +62,8 @@ impl Links {
         peers.iter().for_each(|peer| peer.start_flush());
 
         let confirmed = async {
-            while !peers.iter().all(|peer| peer.is_flushed()) {
-                sleep(FLUSH_CHECK_INTERVAL).await;
+            for peer in &peers {
+                peer.flushed().await;
             }
         };
         let close_timeout = self.shared.config.close_timeout;

@@ -4,6 +4,7 @@ pub(crate) mod acknowledged;
 mod creating;
 pub(crate) mod link_wait;
 #[doc(hidden)]
+pub(crate) mod packed;
 pub mod repeatable;
 
 use std::{

@@ -80,7 +80,7 @@ impl Actor for Classifies {
 }
 
 #[tokio::test]
-async fn only_a_message_with_a_reply_arrives_as_a_request() {
+async fn only_an_ask_arrives_as_a_request() {
     // With the small mailbox, most of a batch has to wait.
     for capacity in [1, 100] {
         let (a, b, _) = pair().await;
@@ -103,6 +103,10 @@ async fn only_a_message_with_a_reply_arrives_as_a_request() {
         soon(asked).await.unwrap_err();
         assert_eq!(soon(is_request.recv()).await, Some(true), "long");
 
+        let forwarded = Msg::Forget(Reply::from_fn(drop));
+        remote.try_tell(forwarded).unwrap();
+        assert_eq!(soon(is_request.recv()).await, Some(false), "in a tell");
+
         let batch = [false, true, false, false, true, true, false];
         for has_reply in batch {
             let message = if has_reply {
@@ -110,7 +114,7 @@ async fn only_a_message_with_a_reply_arrives_as_a_request() {
             } else {
                 Msg::Note(0)
             };
-            remote.try_tell(message).unwrap();
+            treewarden_runtime::wire::as_request(|| remote.try_tell(message)).unwrap();
         }
         for has_reply in batch {
             assert_eq!(soon(is_request.recv()).await, Some(has_reply), "{capacity}");

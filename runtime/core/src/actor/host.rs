@@ -22,6 +22,7 @@ use std::{any::Any, fmt, panic::Location, sync::Arc, time::Duration};
 pub use crate::actor::{
     cell::{
         finish::{Finishing, TaskWait},
+        moving::{Heir, Unhandled},
         thread::thread_of,
     },
     deadlock::RestartGroup,
@@ -166,6 +167,11 @@ pub trait Observer: Send + Sync + 'static {
     /// cancels them. The default is `None`, which means no limit.
     fn time_for_tasks(&self) -> Option<Duration> {
         None
+    }
+
+    /// Is called for each dead letter of the address, on any thread. It must not block.
+    fn on_dead_letter(&self, reason: DeadLetterReason) {
+        let _ = reason;
     }
 
     /// Returns whether a shutdown may leave the address behind if it hangs. Its blocking work must

@@ -8,12 +8,14 @@
 use std::any::Any;
 use std::collections::VecDeque;
 use std::fmt;
+use std::sync::Arc;
 
 use treewarden_base::plural::counted;
 
 use crate::actor::Actor;
 use crate::actor::cell::{Cell, TaskResults, command};
 use crate::actor::context::Context;
+use crate::actor::host::Heir;
 use crate::actor::reference::AddressState;
 use crate::base::dead_letter_reason::DeadLetterReason;
 use crate::mailbox::MessageHeader;
@@ -195,6 +197,9 @@ struct Stashed<M> {
     waiting: VecDeque<Envelope<M>>,
     /// To be handled before the mailbox.
     replay: VecDeque<Envelope<M>>,
+    /// The tells of a [predecessor](crate::actor::cell::moving), which stand for the head of the mailbox.
+    inherited: VecDeque<Envelope<M>>,
+    heir: Option<Arc<dyn Heir<M>>>,
     round: Round,
     /// How often a message was stashed, over all incarnations.
     times_stashed: u64,
@@ -244,6 +249,8 @@ impl<M: Send + 'static> Cell<M> {
                 config: Stash::default(),
                 waiting: VecDeque::new(),
                 replay: VecDeque::new(),
+                inherited: VecDeque::new(),
+                heir: None,
                 round: Round::default(),
                 times_stashed: 0,
             };
@@ -262,7 +269,9 @@ impl<M: Send + 'static> Cell<M> {
         if !self.core.has_stash() {
             return 0;
         }
-        self.with_stash(|stashed| stashed.waiting.len() + stashed.replay.len())
+        self.with_stash(|stashed| {
+            stashed.waiting.len() + stashed.replay.len() + stashed.inherited.len()
+        })
     }
 
     pub(crate) fn times_stashed(&self) -> u64 {
@@ -276,6 +285,25 @@ impl<M: Send + 'static> Cell<M> {
     /// thread.
     pub(crate) fn replay(&self, envelope: Envelope<M>) {
         self.with_stash(|stashed| stashed.replay.push_back(envelope));
+        self.request_replay();
+    }
+
+    pub(crate) fn inherit(&self, envelope: Envelope<M>) {
+        self.with_stash(|stashed| stashed.inherited.push_back(envelope));
+        self.request_replay();
+    }
+
+    pub(crate) fn set_heir(&self, heir: Option<Arc<dyn Heir<M>>>) {
+        let earlier = self.with_stash(|stashed| std::mem::replace(&mut stashed.heir, heir));
+        drop(earlier);
+    }
+
+    pub(crate) fn heir(&self) -> Option<Arc<dyn Heir<M>>> {
+        self.has_heir()
+            .then(|| self.with_stash(|stashed| stashed.heir.clone()))?
+    }
+
+    fn request_replay(&self) {
         self.core.send_command(command::REPLAY);
         self.queue.signal().wake();
         // An ending address sets its state before it discards the stash, so one side discards this
@@ -285,18 +313,26 @@ impl<M: Send + 'static> Cell<M> {
         }
     }
 
-    /// The next message that was unstashed.
+    /// The next message that was unstashed or inherited.
     #[cold]
     pub(crate) fn next_replayed(&self) -> Option<Envelope<M>> {
         // Clear the request before the check, because another thread sets it after adding a
         // message.
         self.core.take_commands(command::REPLAY);
+        let mut is_inherited = false;
         let (next, is_last) = self.with_stash(|stashed| {
-            let next = stashed.replay.pop_front();
-            (next, stashed.replay.is_empty())
+            is_inherited = stashed.replay.is_empty();
+            let next = (stashed.replay.pop_front()).or_else(|| stashed.inherited.pop_front());
+            (
+                next,
+                stashed.replay.is_empty() && stashed.inherited.is_empty(),
+            )
         });
         if !is_last {
             self.core.send_command(command::REPLAY);
+        }
+        if is_inherited {
+            return self.offer_to_heir(next?, false);
         }
         next
     }
@@ -305,14 +341,25 @@ impl<M: Send + 'static> Cell<M> {
     #[cold]
     pub(crate) fn is_turn_of_mailbox(&self) -> bool {
         let handled = self.core.handled();
-        let is_due = self.with_stash(|Stashed { replay, round, .. }| {
+        let is_due = self.with_stash(|stashed| {
+            let Stashed { replay, round, .. } = stashed;
+            if replay.is_empty() {
+                return false;
+            }
             if round.expected != handled || handled == 0 {
                 round.remaining = replay.len().max(ROUND_MIN);
             }
             if round.remaining == 0 {
                 round.remaining = replay.len().max(ROUND_MIN);
                 // An unstashed message is older than all messages in the mailbox.
-                return replay.iter().all(is_task_result);
+                if !replay.iter().all(is_task_result) {
+                    return false;
+                }
+                let Some(inherited) = stashed.inherited.pop_front() else {
+                    return true;
+                };
+                replay.push_front(inherited);
+                return false;
             }
             round.remaining -= 1;
             round.expected = handled + 1;
@@ -376,10 +423,10 @@ impl<M: Send + 'static> Cell<M> {
         if !self.core.has_stash() {
             return;
         }
-        let discarded = self.with_stash(|stashed| {
+        let (discarded, inherited) = self.with_stash(|stashed| {
             let mut all = std::mem::take(&mut stashed.waiting);
             all.append(&mut stashed.replay);
-            all
+            (all, std::mem::take(&mut stashed.inherited))
         });
         self.core.take_commands(command::REPLAY);
         for envelope in discarded {
@@ -388,7 +435,10 @@ impl<M: Send + 'static> Cell<M> {
             } else {
                 DeadLetterReason::Stashed
             };
-            self.discard(envelope, reason);
+            self.bequeath_or_discard(envelope, reason);
+        }
+        for envelope in inherited {
+            self.bequeath_or_discard(envelope, DeadLetterReason::Stopped);
         }
     }
 }

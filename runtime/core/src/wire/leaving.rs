@@ -115,6 +115,12 @@ impl<T: Send + 'static> Callback<Outcome<T>> for StandIn<T> {
         self.is_of_ask
     }
 
+    fn is_abandoned(&self) -> bool {
+        // Another thread holds the lock only to take the reply, and this must not block.
+        let loan = self.loan.try_lock();
+        loan.is_ok_and(|loan| loan.as_ref().is_some_and(Reply::is_abandoned))
+    }
+
     fn reclaim(&mut self) -> Option<Right<Outcome<T>>> {
         Some(take(&self.loan)?.right.take_mut())
     }

@@ -55,6 +55,20 @@ pub trait Import: Send + Sync + 'static {
     }
 }
 
+/// The bit in the number of a reply that travels in a tell. The receiver could not otherwise tell
+/// such a message from a request, which its sender repeats if the actor moves.
+const IN_TELL: u64 = 1 << 62;
+
+/// Returns the bits that an [`Export`] adds to its number.
+#[inline]
+pub fn export_mark() -> u64 {
+    if IS_FINAL.load() || IS_REQUEST.load() {
+        0
+    } else {
+        IN_TELL
+    }
+}
+
 thread_local! {
     /// The exporter for replies that this thread is serializing. It has no destructor, because
     /// every outgoing message sets it.
@@ -69,6 +83,8 @@ thread_local! {
     static ASKER: RefCell<Option<Weak<()>>> = const { RefCell::new(None) };
     /// The number of replies that this thread has deserialized. It wraps around.
     static IMPORTED: Cell<usize> = const { Cell::new(0) };
+    /// The same without the replies that have travelled [in a tell](IN_TELL).
+    static REQUESTED: Cell<usize> = const { Cell::new(0) };
     /// Set while this thread serializes a message that its sender does not get back.
     static IS_FINAL: Cell<bool> = const { Cell::new(false) };
     /// Set while a [`ReplySource`] is called for an answer that could not be encoded.
@@ -182,11 +198,12 @@ pub fn count_replies<R>(decode: impl FnOnce() -> R) -> (R, usize) {
     (decoded, IMPORTED.load().wrapping_sub(before))
 }
 
-/// Runs `decode`, and also returns whether it deserialized a reply.
+/// Runs `decode`, and also returns whether it deserialized the reply of a request.
 #[inline]
 pub fn has_reply<R>(decode: impl FnOnce() -> R) -> (R, bool) {
-    let (decoded, replies) = count_replies(decode);
-    (decoded, replies > 0)
+    let before = REQUESTED.load();
+    let decoded = decode();
+    (decoded, REQUESTED.load() != before)
 }
 
 /// Fails the ask with this number, whose reply the decoder has skipped. Call it inside [`receive`].
@@ -281,7 +298,9 @@ fn import_reply<'de, T: Serialize + DeserializeOwned + Send + 'static, D: Deseri
         source = interceptor(source);
     }
     // The receiver reads this through `has_reply`, to distinguish an ask from a tell.
+    let is_in_tell = number & IN_TELL != 0;
     IMPORTED.store(IMPORTED.load().wrapping_add(1));
+    REQUESTED.store(REQUESTED.load().wrapping_add((!is_in_tell).into()));
 
     // The reply uses the encoding of its message.
     let mut encode: fn(&T) -> Result<Vec<u8>, codec::Error> = codec::to_tried_vec;
@@ -318,8 +337,8 @@ fn import_reply<'de, T: Serialize + DeserializeOwned + Send + 'static, D: Deseri
     };
 
     // Sharding passes a request through mailboxes and nodes of its own, which is no forwarding. Its
-    // interceptor knows whether an entity has seen the request.
-    let is_of_ask = interceptor.is_none();
+    // interceptor knows whether an entity has seen the request. So does the sender of a tell.
+    let is_of_ask = interceptor.is_none() && !is_in_tell;
     Ok(leaving::arrived(is_of_ask, asker(), send_back))
 }
 

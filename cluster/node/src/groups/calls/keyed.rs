@@ -19,7 +19,10 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use tokio::time::Instant;
+use tokio::{
+    sync::oneshot,
+    time::{Instant, timeout_at},
+};
 use treewarden_base::{random::fresh_seed, sync::MutexExt};
 use treewarden_runtime::{
     AskError, MessageContext, Reply,
@@ -31,7 +34,7 @@ use treewarden_runtime::{
 use super::{
     ActorHandle, Route, WaitLimits,
     ask::Question,
-    named::{Named, deadline_of},
+    named::{Call, Named, deadline_of},
 };
 use crate::{
     groups::{
@@ -231,7 +234,7 @@ impl<M: RemoteMessage> OfKey<M> {
     }
 
     /// Returns the key's host if it has too many calls for the key. An actor cannot wait for its own
-    /// mailbox, so it gets `None`.
+    /// mailbox, so it gets `None`. So does an actor that moves, because the key may be waiting for it.
     fn full_host(&self) -> Option<NodeId> {
         let groups = &self.bucket.groups;
         let generation = groups.generation();
@@ -243,7 +246,9 @@ impl<M: RemoteMessage> OfKey<M> {
             self.not_full_at.store(generation, Ordering::Relaxed);
             return None;
         };
-        let must_wait = found.is_reachable && !groups.is_own_key(&self.name, &self.key);
+        let must_wait = found.is_reachable
+            && !groups.is_own_key(&self.name, &self.key)
+            && !groups.is_caller_moving();
         must_wait.then_some(found.address.node)
     }
 
@@ -322,7 +327,7 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
     }
 
     fn try_tell(&self, message: M) -> Result<(), ClusterTellError<M>> {
-        let Some(holder) = self.bucket.running_holder() else {
+        let Some(holder) = self.bucket.running_holder(Call::Tell) else {
             return Err(self.no_receiver(message));
         };
         if self.full_host().is_some() {
@@ -419,7 +424,7 @@ impl<M: RemoteMessage> Drop for Waiting<'_, M> {
         if matches!(&ingress, ClusterRef::Remote(ingress) if !ingress.is_connected()) {
             return;
         }
-        if self.route.bucket.running_holder().as_ref() != Some(&ingress) {
+        if self.route.bucket.running_holder(Call::Tell).as_ref() != Some(&ingress) {
             return self.notify_host(&ingress);
         }
 
@@ -498,6 +503,8 @@ pub struct OpenReplies {
     /// The number of the ask, if the message has no other reply.
     ask: OnceLock<u64>,
     deadline: Mutex<Option<Instant>>,
+    /// Dropping it resolves the future of [`changed`](Self::changed).
+    watcher: Mutex<Option<oneshot::Sender<()>>>,
     /// The way back to the callers. It is dropped when their link ends.
     importer: Option<Weak<dyn Import>>,
 }
@@ -514,6 +521,21 @@ impl OpenReplies {
     fn end_by(&self, latest: Instant) {
         let mut deadline = self.deadline.locked();
         *deadline = Some(deadline.map_or(latest, |deadline| deadline.min(latest)));
+        *self.watcher.locked() = None;
+    }
+
+    /// Returns a future that resolves when the replies may no longer be [awaited](Self::are_awaited).
+    /// It does not notice the end of a link.
+    pub fn changed(&self) -> impl Future<Output = ()> + use<> {
+        let (watcher, changed) = oneshot::channel();
+        *self.watcher.locked() = Some(watcher);
+        let deadline = *self.deadline.locked();
+        async move {
+            match deadline {
+                Some(deadline) => _ = timeout_at(deadline, changed).await,
+                None => _ = changed.await,
+            }
+        }
     }
 
     /// Returns whether a caller may still wait for one of the replies.

@@ -2,11 +2,10 @@
 
 mod ask;
 mod blocking;
-pub(super) mod buffer;
 pub(crate) mod hints;
 pub(crate) mod keyed;
 mod monitor;
-mod named;
+pub(crate) mod named;
 mod tell;
 mod travel;
 

@@ -8,7 +8,7 @@ use std::{
 
 use treewarden_runtime::{RouteError, Tell, TellError, plumbing::Withdrawal};
 
-use super::{ActorHandle, Route};
+use super::{ActorHandle, Route, named::Call};
 use crate::{
     groups::{ClusterRef, ClusterTellError, GroupRouteError},
     remote::{RemoteMessage, RemoteTell, RemoteTellError},
@@ -59,7 +59,7 @@ impl<M: RemoteMessage> ActorHandle<M> {
     pub fn try_tell(&self, message: M) -> Result<(), ClusterTellError<M>> {
         match &self.0 {
             Route::Actor(actor) => actor.try_tell(message),
-            Route::Name(named) => match named.running_holder() {
+            Route::Name(named) => match named.running_holder(Call::Tell) {
                 Some(holder) => holder.try_tell(message),
                 None => Err(self.no_receiver(message)),
             },

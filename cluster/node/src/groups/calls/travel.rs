@@ -9,6 +9,7 @@ use std::{
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
+use treewarden_base::sync::MutexExt;
 use treewarden_runtime::wire::Site;
 
 use super::{ActorHandle, Route};
@@ -87,10 +88,13 @@ impl<M: RemoteMessage> Serialize for ClusterRef<M> {
                     links.expose(&target, actor).map_err(ser::Error::custom)?;
                     groups.note_exposed(&target, actor);
                 }
-                Address {
-                    node: links.id(),
-                    target,
+
+                let node = links.id();
+                let mut boots = groups.directory.boots.locked();
+                if !boots.contains(&node.boot) {
+                    boots.push(node.boot);
                 }
+                Address { node, target }
             }
         };
         Reference::Actor(address).serialize(serializer)
@@ -130,7 +134,12 @@ impl<'de, M: RemoteMessage> Deserialize<'de> for ActorHandle<M> {
 
         // A reference that returns to its actor's node is local again. If the actor is gone, it
         // stays remote, so that its message still decodes and only calls through it fail.
-        if address.node == node.links.id()
+        // An ask that has waited through a rejoin still has the earlier boot.
+        let is_own_boot = |boot| node.groups.directory.boots.locked().contains(boot);
+        let me = node.links.id();
+        let is_own = address.node.name == me.name
+            && (address.node.boot == me.boot || is_own_boot(&address.node.boot));
+        if is_own
             && let Some(actor) = node.links.exposed(&address.target)
             && node.groups.target_of(&actor) == address.target
         {

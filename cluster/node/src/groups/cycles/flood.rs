@@ -19,9 +19,6 @@ use crate::{
 /// apart.
 const CHECK_INTERVAL: Duration = Duration::from_millis(1500);
 
-/// The longest pause between two rounds of a search.
-const PAUSE_MAX: Duration = Duration::from_secs(1);
-
 pub(in crate::groups) struct BacklogWatch {
     checked_at: Instant,
     /// The actors that held up their senders at the last check.
@@ -102,13 +99,7 @@ fn start_search(
     let search = Arc::downgrade(&running);
 
     let handled = actor.handled();
-    let mut rounds = Search::new(
-        groups.clone(),
-        actor.clone(),
-        address.clone(),
-        since,
-        PAUSE_MAX,
-    );
+    let mut rounds = Search::new(groups.clone(), actor.clone(), address.clone(), since);
     let directory = groups.directory.clone();
     let is_stuck = move || {
         let has_senders = |links: Arc<LinksShared>| match &*address.target {

@@ -7,12 +7,9 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use treewarden_runtime::{
-    MessageContext, Reply,
-    plumbing::waits::{Code, Inspected},
-};
+use treewarden_runtime::{MessageContext, Reply, plumbing::waits::Inspected};
 
-use super::{CallWait, Diversion, Party};
+use super::{CallWait, Party};
 use crate::{
     groups::{Address, ClusterGroups, Directory},
     membership::NodeId,
@@ -31,9 +28,6 @@ const PREFIX: &str = "~cycles";
 pub(super) struct Goal {
     /// Its target is empty if the origin holds up only local senders.
     pub(super) origin: Address,
-    /// Present if the origin is a singleton. A tell that waits for its name is diverted to a buffer,
-    /// and one that already waits for a buffer is returned.
-    pub(super) singleton: Option<Diversion>,
     /// Whether the tells that wait for credit from the origin are returned to their senders.
     pub(super) refuses_tells: bool,
 }
@@ -48,14 +42,12 @@ pub(super) struct Request {
 
 impl RemoteMessage for Request {
     const NAME: &'static str = "treewarden/inspect-waits";
-    const VERSION: u32 = 1;
+    const VERSION: u32 = 2;
 }
 
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Findings {
-    /// Whether the actor has waited for a tell that is now diverted.
-    pub(super) has_diverted: bool,
-    /// Whether it waits for a tell that needs credit from the origin.
+    /// Whether the actor waits for a tell that needs credit from the origin.
     pub(super) needs_credit: bool,
     /// The other parties that it waits for.
     pub(super) awaited: Vec<Party>,
@@ -83,7 +75,7 @@ impl Endpoint<Request> for Inspector {
             return Offered::Gone(request);
         };
         let Located { actor, elsewhere } = locate(&ClusterGroups::new(directory), &request.party);
-        let findings = actor.map(|actor| inspect(&actor, Code::Handler, &request.goal));
+        let findings = actor.map(|actor| inspect(&actor, &request.goal));
         let mut findings = findings.unwrap_or_default();
         findings.awaited.extend(elsewhere);
         request.reply.send(findings);
@@ -101,24 +93,20 @@ impl Endpoint<Request> for Inspector {
 }
 
 /// Returns what an actor of this node waits for, and ends the waits that the goal names.
-pub(super) fn inspect(actor: &Inspected, code: Code, goal: &Goal) -> Findings {
+pub(super) fn inspect(actor: &Inspected, goal: &Goal) -> Findings {
     let mut findings = Findings::default();
-    for found in actor.external_waits(code) {
+    for found in actor.external_waits() {
         let Some(CallWait { party, is_tell }) = CallWait::of(&found.subject) else {
             continue;
         };
-        match (party, &goal.singleton) {
-            (Party::Singleton(name), Some(origin)) if is_tell && name == origin.name => {
-                findings.has_diverted = true;
-                found.end(Box::new(origin.clone()));
-            }
-            (Party::Exposed(address), _) if is_tell && address == goal.origin => {
+        match party {
+            Party::Exposed(address) if is_tell && address == goal.origin => {
                 findings.needs_credit = true;
                 if goal.refuses_tells {
                     found.end(Box::new(()));
                 }
             }
-            (party, _) => findings.awaited.push(party),
+            party => findings.awaited.push(party),
         }
     }
     findings
@@ -136,9 +124,6 @@ pub(super) fn locate(groups: &ClusterGroups, party: &Party) -> Located {
     let mut elsewhere = Vec::new();
     let actor = match party {
         Party::Exposed(address) => exposed(&address.target),
-        Party::Singleton(name) => groups
-            .singleton_target(name)
-            .and_then(|target| exposed(&target)),
         Party::Key { set, key, .. } => {
             let location = groups.locate_key(set, key);
             for node in location.predecessors {

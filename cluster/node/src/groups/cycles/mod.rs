@@ -1,9 +1,7 @@
 //! Finds and ends the deadlocks that the detector of one system cannot see.
 //!
-//! Each of them has an *origin*, which is an actor that a tell waits for:
-//!
-//! - A [singleton](singleton) has no name during its start and its handover.
-//! - The [full mailbox](flood) of an actor holds up its senders, on this node or on others.
+//! Each of them has an *origin*: an actor whose [full mailbox](flood) holds up its senders, on this node
+//! or on others.
 //!
 //! The node of the origin runs a [search](search). It follows the waits of the origin from node to
 //! node, and has found a cycle if it arrives at a tell that waits for the origin. Each node
@@ -12,12 +10,9 @@
 mod flood;
 mod inspection;
 mod search;
-mod singleton;
-
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use treewarden_runtime::plumbing::waits::{Describe, Subject};
+use treewarden_runtime::plumbing::waits::Subject;
 
 pub(super) use self::flood::BacklogWatch;
 pub(crate) use self::inspection::serve;
@@ -34,15 +29,6 @@ pub(super) enum Party {
         /// A host that may still run the key after a move. `None` stands for the current host.
         predecessor: Option<NodeId>,
     },
-    /// The singleton with this name, on any node. A call waits for its name or for a buffer.
-    Singleton(String),
-}
-
-/// A singleton that waits for the sender of a tell to its name.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Diversion {
-    pub(super) name: String,
-    pub(super) address: Address,
 }
 
 /// The subject of a call's wait.
@@ -65,11 +51,5 @@ impl CallWait {
             }),
             is_tell: wait.is_tell,
         })
-    }
-}
-
-impl Describe for CallWait {
-    fn subject(&self) -> Subject {
-        Arc::new(self.clone())
     }
 }

@@ -6,11 +6,11 @@ use tokio::time::{Instant, sleep};
 use treewarden_base::env::{HashMap, HashSet};
 use treewarden_runtime::{
     MessageContext,
-    plumbing::waits::{Code, IndirectWait, Inspected},
+    plumbing::waits::{IndirectWait, Inspected},
 };
 
 use super::{
-    Diversion, Party,
+    Party,
     inspection::{Findings, Goal, Located, Request, TARGET, inspect, locate},
 };
 use crate::{
@@ -26,6 +26,7 @@ use crate::{
 /// A cycle usually closes again with the next message, whereas most searches never find one.
 const PAUSE_DIVISOR: u32 = 8;
 const PAUSE_MIN: Duration = Duration::from_millis(1);
+const PAUSE_MAX: Duration = Duration::from_secs(1);
 
 /// How long a round waits for one node.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
@@ -36,7 +37,6 @@ pub(super) struct Search {
     goal: Goal,
     started_at: Instant,
     last_cycle_at: Option<Instant>,
-    pause_max: Duration,
     /// The number of messages that the origin had taken at the last round.
     handled: u64,
     /// The overdraft of each node that has had a sender in a cycle. They end when the origin takes its
@@ -56,7 +56,6 @@ impl Search {
         origin: Inspected,
         address: Address,
         since: Instant,
-        pause_max: Duration,
     ) -> Self {
         Self {
             groups,
@@ -64,12 +63,10 @@ impl Search {
             origin,
             goal: Goal {
                 origin: address,
-                singleton: None,
                 refuses_tells: false,
             },
             started_at: since,
             last_cycle_at: None,
-            pause_max,
             overdrafts: HashMap::default(),
             has_warned_of_overdraft: false,
             has_warned_of_refusal: false,
@@ -86,7 +83,7 @@ impl Search {
     pub(super) async fn pause(&mut self) {
         self.note_local_cycle();
         let pause = self.last_cycle_at.unwrap_or(self.started_at).elapsed() / PAUSE_DIVISOR;
-        sleep(pause.clamp(PAUSE_MIN, self.pause_max)).await;
+        sleep(pause.clamp(PAUSE_MIN, PAUSE_MAX)).await;
 
         // A sender that registers its wait during the pause closes the cycle too.
         self.note_local_cycle();
@@ -108,23 +105,14 @@ impl Search {
     /// An actor reports its waits after it was inspected, so each round gets one actor further.
     pub(super) async fn round(&mut self) {
         self.indirect_waits.clear();
-        self.goal.singleton = self.groups.diversion_to(&self.origin);
         let handled = self.origin.handled();
         if std::mem::replace(&mut self.handled, handled) != handled {
             self.overdrafts.clear();
             self.goal.refuses_tells = false;
         }
 
-        // The next holder of a singleton also waits for the tasks of the old one.
-        let is_nameless = |one: &Diversion| self.groups.is_nameless(&one.name, &one.address.target);
-        let code = if self.goal.singleton.as_ref().is_some_and(is_nameless) {
-            Code::HandlerAndTasks
-        } else {
-            Code::Handler
-        };
-
         let me = self.goal.origin.node.clone();
-        let findings = inspect(&self.origin, code, &self.goal);
+        let findings = inspect(&self.origin, &self.goal);
         self.act_on(&findings, &me);
         let mut unvisited = findings.awaited;
 
@@ -147,10 +135,8 @@ impl Search {
     }
 
     fn act_on(&mut self, findings: &Findings, node: &NodeId) {
-        if findings.has_diverted || findings.needs_credit {
-            self.last_cycle_at = Some(Instant::now());
-        }
         if findings.needs_credit {
+            self.last_cycle_at = Some(Instant::now());
             self.make_room_for(node.clone());
         }
     }
@@ -211,10 +197,9 @@ impl Search {
                 let ingress = self.groups.whereis(&bucket_name(set, bucket_of(key)))?;
                 Some(ingress.address.node)
             }),
-            Party::Singleton(_) => None,
         };
 
-        // The directory does not show a singleton or a bucket that has withdrawn its name.
+        // The directory does not show a bucket that has withdrawn its name.
         match host {
             Some(host) => vec![host],
             None => self.groups.directory.with(|state| {
@@ -231,7 +216,7 @@ impl Search {
         if let Some(actor) = actor.filter(|actor| actor.identity() != self.origin.identity()) {
             let wait = self.origin.wait_indirectly_for(&actor, handled);
             self.indirect_waits.push(wait);
-            findings = inspect(&actor, Code::Handler, &self.goal);
+            findings = inspect(&actor, &self.goal);
         }
         findings.awaited.extend(elsewhere);
         findings

@@ -3,7 +3,7 @@
 use std::{future::Future, sync::Arc};
 
 use treewarden_runtime::{
-    AddressState, Monitor, Reply, Tell, TellError,
+    Monitor, Reply, Tell, TellError,
     plumbing::DirectTell,
     plumbing::routing::{
         AskTerms, Measured, Outcome, Refusal, RefusalOf, Target, Worker, hash_of, tell_until,
@@ -98,14 +98,9 @@ impl<M: RemoteMessage> Target for Member<M> {
 
     /// Returns whether its node accepts work, and the actor is not known to have stopped running.
     fn is_available(&self) -> bool {
-        self.is_open
-            && self.local.as_ref().is_none_or(Worker::is_available)
-            && match &self.reference {
-                ClusterRef::Local(actor) => {
-                    actor.state() == AddressState::Running && !actor.is_draining()
-                }
-                ClusterRef::Remote(_) => true,
-            }
+        let is_draining =
+            matches!(&self.reference, ClusterRef::Local(actor) if actor.is_draining());
+        self.is_open && !is_draining && self.local.as_ref().is_none_or(Worker::is_available)
     }
 
     fn is_current(&self) -> bool {

@@ -24,7 +24,7 @@ use treewarden_runtime::{
     plumbing::guest::{self, Travelling},
 };
 
-use super::{Actors, Entry, Phase, State, log_limited};
+use super::{Actors, Phase, State, log_limited};
 
 /// From this length of a backlog until it is empty, senders wait for their turns.
 const BACKLOG_FULL: usize = 256;
@@ -62,7 +62,7 @@ struct Call<M> {
 }
 
 /// A delivery to the actor of a key, which is not removed until this value is dropped.
-struct Receiver<'a, M: Send + 'static> {
+struct Receiver<'a, M: RemoteMessage> {
     actors: &'a Arc<Actors<M>>,
     key: &'a Arc<str>,
     actor: ActorRef<M>,
@@ -92,7 +92,7 @@ impl<M: RemoteMessage> Actors<M> {
 
         // Only this method creates a backlog, so none can appear in between.
         let has_backlog = self.state.locked().backlogs.contains_key(&key);
-        if !has_backlog && let Some(receiver) = self.receiver(&key, &call.replies) {
+        if !has_backlog && let Ok(receiver) = self.receiver(&key, &call.replies) {
             let context = call.travelling.get().map(MessageContext::once_more);
             let is_request = call.travelling.is_request;
             match guest::try_pass_on(&receiver.actor, call.message, context, is_request) {
@@ -125,7 +125,7 @@ impl<M: RemoteMessage> Actors<M> {
     pub(in crate::keyed) fn abandon(&self, ask: u64) {
         let mut state = self.state.locked();
         state.dropped_asks.insert(ask);
-        if state.dropped_asks.len() >= DROPPED_ASKS_MAX {
+        if state.dropped_asks.len() >= DROPPED_ASKS_MAX || state.leaving.is_some() {
             state.abandon_dropped_asks();
         }
     }
@@ -160,7 +160,7 @@ impl<M: RemoteMessage> Actors<M> {
     }
 
     /// Grants the turns that are due, and takes the next call. Removes a backlog that is empty.
-    fn next_call(&self, key: &str) -> Option<Call<M>> {
+    fn next_call(self: &Arc<Self>, key: &Arc<str>) -> Option<Call<M>> {
         let mut state = self.state.locked();
         let backlog = state.backlogs.get_mut(key)?;
         backlog.is_stalled = false;
@@ -171,17 +171,21 @@ impl<M: RemoteMessage> Actors<M> {
 
         let call = backlog.calls.pop_front();
         backlog.taken += 1;
-        if call.is_none() && state.backlogs.remove(key)?.has_full_name {
-            let name = full_name(&self.settings.name, key);
-            self.settings.node.groups().unregister(&name);
+        if call.is_none() {
+            if state.backlogs.remove(key)?.has_full_name {
+                let name = full_name(&self.settings.name, key);
+                self.settings.node.groups().unregister(&name);
+            }
+            self.settle(&mut state, key);
         }
         call
     }
 
     async fn deliver_waiting(self: &Arc<Self>, key: &Arc<str>, mut call: Call<M>) {
         let reason = loop {
-            let Some(receiver) = self.receiver(key, &call.replies) else {
-                break DeadLetterReason::Stopped;
+            let receiver = match self.receiver(key, &call.replies) {
+                Ok(receiver) => receiver,
+                Err(reason) => break reason,
             };
             let context = call.travelling.get().map(MessageContext::once_more);
             let is_request = call.travelling.is_request;
@@ -228,7 +232,7 @@ impl<M: RemoteMessage> Actors<M> {
     /// Marks the key as stalled once its mailbox has made no progress for the timeout. The time of
     /// a handover does not count.
     async fn stall(&self, key: &str, actor: &ActorRef<M>) {
-        self.predecessors.wait_for(key).await;
+        self.inheritance.wait_for(key, None).await;
         loop {
             let queued = actor.queue_depth();
             let consumed = actor.consumed();
@@ -242,7 +246,7 @@ impl<M: RemoteMessage> Actors<M> {
 
         self.refuse_calls(key);
         log_limited!(
-            self.settings,
+            self.settings.provider,
             warn,
             "a full mailbox took no message within the `stall_timeout`; calls are refused until it does",
             path = &*self.path_of(key)
@@ -265,17 +269,18 @@ impl<M: RemoteMessage> Actors<M> {
         self: &'a Arc<Self>,
         key: &'a Arc<str>,
         replies: &Weak<OpenReplies>,
-    ) -> Option<Receiver<'a, M>> {
+    ) -> Result<Receiver<'a, M>, DeadLetterReason> {
         let mut state = self.state.locked();
-        if state.is_interrupted {
-            return None;
+        let is_new = !state.entries.contains_key(key);
+        if state.is_interrupted || (is_new && !state.may_start()) {
+            return Err(DeadLetterReason::Stopped);
+        }
+        if is_new && self.is_beyond_limit(key) {
+            return Err(DeadLetterReason::DroppedNewest);
         }
 
-        if !state.entries.contains_key(key) {
-            let entry = Entry::new(self.new_address(key)?);
-            state.entries.insert(key.clone(), entry);
-        }
-        let entry = state.entries.get_mut(key)?;
+        let entry = self.add_entry(&mut state, key, None);
+        let entry = entry.ok_or(DeadLetterReason::Stopped)?;
         entry.is_receiving = true;
         entry.called_at = Instant::now();
         entry.finishing = None;
@@ -288,7 +293,7 @@ impl<M: RemoteMessage> Actors<M> {
             }
             entry.open_replies.push(replies.clone());
         }
-        Some(Receiver {
+        Ok(Receiver {
             actors: self,
             key,
             actor: entry.actor.clone(),
@@ -297,13 +302,33 @@ impl<M: RemoteMessage> Actors<M> {
         })
     }
 
+    /// Returns whether a key without an actor must not get one. A key that moves here always does.
+    fn is_beyond_limit(&self, key: &str) -> bool {
+        self.settings.active_keys() >= self.settings.keys_max
+            && self.inheritance.pending().is_empty()
+            && !self.inheritance.states.has_state(key)
+    }
+
+    /// Passes a call that no actor of this bucket will handle to the heir, or counts it.
     fn discard(&self, key: &str, call: Call<M>, reason: DeadLetterReason) {
+        let state = self.state.locked();
+        let departure = state
+            .leaving
+            .as_ref()
+            .and_then(|it| it.departure(key).cloned());
+        drop(state);
+        let context = call.travelling.get();
+        if departure.is_some_and(|it| it.takes_from_backlog(&call.message, context, call.is_ask)) {
+            return guest::refuse(AskError::Dead, call.message);
+        }
+
+        self.settings.count_dead_letter(reason);
         let path = || self.path_of(key);
         if reason == DeadLetterReason::DroppedNewest && !call.is_ask {
             log_limited!(
-                self.settings,
+                self.settings.provider,
                 warn,
-                "a tell became a dead letter, because its key has no capacity",
+                "a tell became a dead letter, because its key has no capacity or its host has `keys_max` keys",
                 path = &*path()
             );
         }
@@ -397,12 +422,12 @@ impl<M: RemoteMessage> Receiver<'_, M> {
     }
 }
 
-impl<M: Send + 'static> Drop for Receiver<'_, M> {
+impl<M: RemoteMessage> Drop for Receiver<'_, M> {
     fn drop(&mut self) {
         let mut state = self.actors.state.locked();
         if let Some(entry) = state.entries.get_mut(self.key) {
             entry.is_receiving = false;
-            state.settle(self.key);
+            self.actors.settle(&mut state, self.key);
         }
     }
 }

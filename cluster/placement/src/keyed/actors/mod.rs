@@ -6,34 +6,47 @@
 //! An actor is not removed during a [delivery](deliveries).
 
 mod deliveries;
+mod moves;
 mod progress;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    pin::Pin,
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Mutex, Weak, atomic::Ordering},
     time::Duration,
 };
 
 use tokio::{
-    sync::oneshot::{self, error::TryRecvError},
+    sync::{
+        Notify,
+        oneshot::{self, error::TryRecvError},
+    },
     time::{Instant, sleep, timeout},
 };
 use treewarden_base::escape::escaped;
 use treewarden_base::{backoff, sync::MutexExt, task};
-use treewarden_cluster::internal::{OpenReplies, shortened};
+use treewarden_cluster::{
+    internal::{Moving, OpenReplies, shortened},
+    membership::NodeId,
+    remote::RemoteMessage,
+    singleton::Term,
+};
 use treewarden_runtime::{
-    ActorRef, AddressState, DeadLetterReason, ExitReason, SpawnError,
+    ActorRef, AddressState, DeadLetterReason, ExitReason, NodeReading, Slice, SpawnError,
+    StopCause, Totals, TreeSnapshot,
     host::{Finishing, HostHandle, HostSpec, Life, Observer, TaskWait},
-    plumbing::{guest, waits::Inspected},
+    plumbing::waits::Inspected,
 };
 
 use self::{
     deliveries::Backlog,
+    moves::Leaving,
     progress::{Counts, Outcome, Progress},
 };
-use super::{Settings, predecessors::Predecessors};
-use crate::{HANDOVER_TASK_TIME, log_limit::log_limited};
+use super::Settings;
+use crate::{
+    handover::{Inheritance, Slot},
+    log_limit::log_limited,
+};
 
 /// After this many failed starts in a row, the queued messages become dead letters. An exit without
 /// [`Progress`] counts as a failed start.
@@ -42,23 +55,20 @@ const START_ATTEMPTS_MAX: u32 = 5;
 /// The delay after the first failed start. It doubles with each further one.
 const START_BACKOFF: Duration = Duration::from_millis(50);
 
-/// Creates the address of a key, whose factory first awaits the future of the `BeforeStart`.
-pub(super) type Spawner<M> = Arc<
-    dyn Fn(HostSpec, BeforeStart, Arc<dyn Observer>) -> Result<Address<M>, SpawnError>
-        + Send
-        + Sync,
->;
-
-/// Returns a future that resolves to the key when its actor may start.
-pub(super) type BeforeStart = Box<dyn Fn() -> Pin<Box<dyn Future<Output = String> + Send>> + Send>;
+/// Creates the address of a key.
+pub(super) type Spawner<M> =
+    Arc<dyn Fn(HostSpec, Slot, Arc<dyn Observer>) -> Result<Address<M>, SpawnError> + Send + Sync>;
 
 type Address<M> = (ActorRef<M>, HostHandle);
 
 pub(super) struct Actors<M> {
     settings: Arc<Settings>,
     spawner: Spawner<M>,
-    predecessors: Arc<Predecessors>,
+    pub(super) inheritance: Arc<Inheritance>,
+    term: Term,
     state: Mutex<State<M>>,
+    /// Is notified of each change that a handover may wait for.
+    changed: Notify,
 }
 
 struct State<M> {
@@ -66,21 +76,31 @@ struct State<M> {
     backlogs: BTreeMap<Arc<str>, Backlog<M>>,
     /// The asks that their callers have dropped, and whose replies still count as awaited.
     dropped_asks: BTreeSet<u64>,
+    /// Whether the bucket is closed, and does not know yet whether it gets an heir.
+    is_seeking: bool,
+    leaving: Option<Leaving>,
     /// Whether no actor may start any more.
     is_interrupted: bool,
+    /// The counters of the removed actors, and the exits and restarts of all.
+    totals: Totals,
 }
 
 struct Entry<M> {
     actor: ActorRef<M>,
     host: HostHandle,
     phase: Phase,
-    /// What `guest::current` returns inside the actor.
-    identity: usize,
     open_replies: Vec<Weak<OpenReplies>>,
+    /// Whether a task waits for one of those.
+    awaits_reply: bool,
     called_at: Instant,
     /// The request to stop once the actor has finished its work. A call withdraws it.
-    finishing: Option<(TaskWait, Finishing)>,
+    finishing: Option<Finishing>,
+    moving: Option<Moving>,
     is_receiving: bool,
+    /// Whether it starts without a call, because its state has arrived.
+    has_moved_here: bool,
+    /// Whether the tells of a predecessor are being queued, so that it must not start yet.
+    is_inheriting: bool,
     /// Present during a start or a cleanup. Dropping it cancels the time limit.
     timer: Option<oneshot::Sender<()>>,
     /// Whether that limit has killed the current incarnation.
@@ -96,6 +116,8 @@ struct Entry<M> {
 
 #[derive(Clone, Copy, PartialEq)]
 enum Phase {
+    /// A predecessor may still run the key.
+    Waiting,
     /// No incarnation runs or is due.
     Exited,
     Backoff,
@@ -110,22 +132,28 @@ enum Step {
     Cleanup,
 }
 
-impl<M: Send + 'static> Actors<M> {
+impl<M: RemoteMessage> Actors<M> {
     pub(super) fn new(
         settings: &Arc<Settings>,
         spawner: &Spawner<M>,
-        predecessors: &Arc<Predecessors>,
+        inheritance: &Arc<Inheritance>,
+        term: Term,
     ) -> Arc<Self> {
         Arc::new(Self {
             settings: settings.clone(),
             spawner: spawner.clone(),
-            predecessors: predecessors.clone(),
+            inheritance: inheritance.clone(),
+            term,
             state: Mutex::new(State {
                 entries: BTreeMap::new(),
                 backlogs: BTreeMap::new(),
                 dropped_asks: BTreeSet::new(),
+                is_seeking: false,
+                leaving: None,
                 is_interrupted: false,
+                totals: Totals::default(),
             }),
+            changed: Notify::new(),
         })
     }
 
@@ -136,14 +164,9 @@ impl<M: Send + 'static> Actors<M> {
         state.entries.len() + state.backlogs.keys().filter(has_no_entry).count()
     }
 
-    pub(super) fn contains(&self, key: &str) -> bool {
-        let state = self.state.locked();
-        state.entries.contains_key(key) || state.backlogs.contains_key(key)
-    }
-
     /// Returns whether the calling code runs in the actor of this key.
     pub(super) fn is_current(&self, key: &str) -> bool {
-        let is_current = |entry: &Entry<M>| entry.identity == guest::current();
+        let is_current = |entry: &Entry<M>| entry.actor.is_current();
         self.state.locked().entries.get(key).is_some_and(is_current)
     }
 
@@ -151,13 +174,51 @@ impl<M: Send + 'static> Actors<M> {
         Some(Inspected::of(&self.state.locked().entries.get(key)?.actor))
     }
 
-    pub(super) fn is_any_starting(&self) -> bool {
-        let is_starting = |entry: &Entry<M>| entry.phase == Phase::Starting;
-        self.state.locked().entries.values().any(is_starting)
+    /// Returns the counters of all actors that the bucket has had.
+    pub(super) fn totals(&self) -> Totals {
+        let mut slice = Slice::of("".into());
+        self.read(&mut slice);
+        slice.totals()
+    }
+
+    /// Adds the metrics of the actors to a slice.
+    pub(super) fn read(&self, slice: &mut Slice) {
+        let state = self.state.locked();
+        slice.left += state.totals;
+        slice
+            .nodes
+            .extend(state.entries.values().map(Entry::reading));
+    }
+
+    pub(super) fn snapshots(&self) -> Vec<TreeSnapshot> {
+        let state = self.state.locked();
+        let hosts = Vec::from_iter(state.entries.values().map(|entry| entry.host.clone()));
+        drop(state);
+        hosts.iter().map(HostHandle::inspect).collect()
     }
 
     fn path_of(&self, key: &str) -> Arc<str> {
         format!("/{}/{}", self.settings.name, escaped(shortened(key))).into()
+    }
+
+    /// Adds the entry of a key, unless it has one. The predecessor `confirmed` is done with that key.
+    fn add_entry<'s>(
+        self: &Arc<Self>,
+        state: &'s mut State<M>,
+        key: &Arc<str>,
+        confirmed: Option<&NodeId>,
+    ) -> Option<&'s mut Entry<M>> {
+        if !state.entries.contains_key(key) {
+            let mut entry = Entry::new(self.new_address(key)?);
+            let mut predecessors = self.inheritance.pending().into_iter();
+            if state.is_seeking || predecessors.any(|one| Some(&one.node) != confirmed) {
+                entry.phase = Phase::Waiting;
+                task::detach(self.clone().await_turn(key.clone(), confirmed.cloned()));
+            }
+            self.settings.active_keys.fetch_add(1, Ordering::Relaxed);
+            state.entries.insert(key.clone(), entry);
+        }
+        state.entries.get_mut(key)
     }
 
     fn new_address(self: &Arc<Self>, key: &Arc<str>) -> Option<Address<M>> {
@@ -166,15 +227,69 @@ impl<M: Send + 'static> Actors<M> {
             actors: Arc::downgrade(self),
             key: key.clone(),
         });
-        let for_start = watcher.clone();
-        let before_start = Box::new(move || for_start.clone().before_start());
+        let slot = Slot {
+            states: self.inheritance.states.clone(),
+            key: key.clone(),
+            term: self.term,
+        };
 
-        let address = (self.spawner)(spec, before_start, watcher);
+        let address = (self.spawner)(spec, slot, watcher);
         let log = |error: &SpawnError| {
             let path = &*self.path_of(key);
-            log_limited!(self.settings, error, "failed to create an actor", path, %error);
+            log_limited!(self.settings.provider, error, "failed to create an actor", path, %error);
         };
         address.inspect_err(log).ok()
+    }
+
+    /// Takes the next step for a key after any change.
+    fn settle(self: &Arc<Self>, state: &mut State<M>, key: &Arc<str>) {
+        let has_exited = false;
+        self.settle_entry(state, key, has_exited);
+    }
+
+    /// Starts or removes an actor that does not run. If it `has_exited`, its monitors learn which.
+    fn settle_entry(self: &Arc<Self>, state: &mut State<M>, key: &Arc<str>, has_exited: bool) {
+        let may_start = state.may_start();
+        let entry = state.entries.get_mut(key);
+        let is_between =
+            |entry: &&mut Entry<M>| matches!(entry.phase, Phase::Exited | Phase::Backoff);
+        if let Some(entry) = entry
+            .filter(is_between)
+            .filter(|entry| !entry.is_inheriting)
+        {
+            let has_messages = entry.actor.queue_depth() > 0 || entry.actor.has_stashed();
+            let is_needed = (has_messages || entry.has_moved_here) && !entry.actor.is_gone();
+            let is_due = entry.phase == Phase::Exited;
+
+            if !may_start || (is_due && !is_needed && !entry.is_receiving) {
+                self.remove_entry(state, key);
+            } else {
+                if has_exited {
+                    // This reopens a mailbox that a drain has closed.
+                    entry.host.mark(AddressState::Restarting);
+                }
+                if is_due && is_needed {
+                    entry.phase = Phase::Starting;
+                    self.clone().limit(key.clone(), entry, Step::Start);
+                    entry.host.start();
+                }
+            }
+        }
+        self.see_off(state, key);
+    }
+
+    fn remove_entry(&self, state: &mut State<M>, key: &str) {
+        let Some(entry) = state.entries.remove(key) else {
+            return;
+        };
+        self.settings.active_keys.fetch_sub(1, Ordering::Relaxed);
+        state.totals += entry.reading().totals;
+
+        if let Some(leaving) = &state.leaving {
+            leaving.bequeath(key, &entry.actor);
+        }
+        entry.host.mark(AddressState::Stopped);
+        entry.host.retire();
     }
 
     // Starts and exits.
@@ -189,16 +304,16 @@ impl<M: Send + 'static> Actors<M> {
         self.log_exit(key, has_started, &reason);
 
         let mut state = self.state.locked();
+        state.totals.exits.note(&reason);
+
+        // The next call restarts a key that has none queued.
+        state.totals.restarts += u64::from(!reason.is_orderly());
         let Some(entry) = state.entries.get_mut(key) else {
             return;
         };
         entry.timer = None;
-        entry.identity = 0;
         entry.finishing = None;
         let has_timed_out = std::mem::take(&mut entry.has_timed_out);
-
-        // This reopens a mailbox that a drain has closed.
-        entry.host.mark(AddressState::Restarting);
         entry.exits += 1;
         entry.exit_signal = None;
         entry.phase = Phase::Exited;
@@ -214,7 +329,7 @@ impl<M: Send + 'static> Actors<M> {
             }
             Outcome::Stalled => {
                 log_limited!(
-                    self.settings,
+                    self.settings.provider,
                     warn,
                     "an actor exited without handling a call, which counts as a failed start",
                     path = &*self.path_of(key)
@@ -223,7 +338,9 @@ impl<M: Send + 'static> Actors<M> {
                 self.back_off(key, entry, is_last_attempt);
             }
         }
-        state.settle(key);
+
+        let has_exited = true;
+        self.settle_entry(&mut state, key, has_exited);
     }
 
     fn log_exit(&self, key: &str, has_started: bool, reason: &ExitReason) {
@@ -238,13 +355,13 @@ impl<M: Send + 'static> Actors<M> {
 
         let path = &*self.path_of(key);
         if has_started {
-            log_limited!(self.settings, error, "an actor failed", path, %reason);
+            log_limited!(self.settings.provider, error, "an actor failed", path, %reason);
         } else {
-            log_limited!(self.settings, error, "an actor failed to start", path, %reason);
+            log_limited!(self.settings.provider, error, "an actor failed to start", path, %reason);
         }
     }
 
-    fn on_started(&self, key: &str) {
+    fn on_started(self: &Arc<Self>, key: &Arc<str>) {
         let mut state = self.state.locked();
         let Some(entry) = state.entries.get_mut(key) else {
             return;
@@ -252,15 +369,14 @@ impl<M: Send + 'static> Actors<M> {
         entry.timer = None;
         entry.phase = Phase::Running;
         entry.is_failing = false;
+        entry.has_moved_here = false;
+        self.settle(&mut state, key);
     }
 
     /// Kills the current incarnation of a key unless it finishes this step in time.
-    fn limit(self: Arc<Self>, key: Arc<str>, step: Step) {
+    fn limit(self: Arc<Self>, key: Arc<str>, entry: &mut Entry<M>, step: Step) {
         let (timer, mut cancelled) = oneshot::channel();
-        match self.state.locked().entries.get_mut(&key) {
-            Some(entry) => entry.timer = Some(timer),
-            None => return,
-        }
+        entry.timer = Some(timer);
         let time = match step {
             Step::Start => self.settings.start_timeout,
             Step::Cleanup => self.settings.shutdown_timeout,
@@ -284,13 +400,13 @@ impl<M: Send + 'static> Actors<M> {
             let path = &*self.path_of(&key);
             match step {
                 Step::Start => log_limited!(
-                    self.settings,
+                    self.settings.provider,
                     error,
                     "an actor did not start within the `start_timeout`, and is killed",
                     path
                 ),
                 Step::Cleanup => log_limited!(
-                    self.settings,
+                    self.settings.provider,
                     warn,
                     "an actor did not stop within the `shutdown_timeout`, and is killed",
                     path
@@ -306,6 +422,7 @@ impl<M: Send + 'static> Actors<M> {
         if entry.failed_starts == START_ATTEMPTS_MAX || is_last_attempt {
             entry.host.discard_queue(DeadLetterReason::Stopped);
             entry.is_failing = true;
+            entry.has_moved_here = false;
             entry.failed_starts = 1;
             delay = START_BACKOFF;
         }
@@ -324,7 +441,7 @@ impl<M: Send + 'static> Actors<M> {
                 let counts = entry.counts();
                 entry.progress.note_backoff_end(counts);
                 entry.phase = Phase::Exited;
-                state.settle(&key);
+                actors.settle(&mut state, &key);
             }
         });
     }
@@ -334,48 +451,23 @@ impl<M: Send + 'static> Actors<M> {
     /// Stops the actors that have had no call for `idle_time`, once they have no work and the tasks
     /// that ran at that point have ended.
     pub(super) fn stop_idle(&self, idle_time: Duration) {
-        self.finish(TaskWait::RunningThen, idle_time);
-    }
-
-    /// Stops the actors once they have no work, and their tasks have ended or have had their time.
-    pub(super) fn stop_finished(&self) {
-        self.finish(TaskWait::For(HANDOVER_TASK_TIME), Duration::ZERO);
-    }
-
-    /// Asks each actor to stop when it has finished, unless it has had a call within `idle_time`, or
-    /// a caller still waits for it. Its run loop decides when that is.
-    fn finish(&self, tasks: TaskWait, idle_time: Duration) {
         let mut state = self.state.locked();
         state.abandon_dropped_asks();
+        if state.is_seeking || state.leaving.is_some() {
+            return;
+        }
 
         let now = Instant::now();
         let State {
             entries, backlogs, ..
         } = &mut *state;
         for (key, entry) in entries {
-            let is_asked = matches!(entry.finishing, Some((asked, _)) if asked == tasks);
-            let is_due = !is_asked && now.duration_since(entry.called_at) >= idle_time;
-            if is_due && !backlogs.contains_key(key) && !entry.has_callers(now) {
-                entry.finishing = Some((tasks, entry.actor.stop_when_finished(tasks)));
+            let is_due = entry.is_undisturbed() && now.duration_since(entry.called_at) >= idle_time;
+            if is_due && !backlogs.contains_key(key) && entry.awaited_replies(now).is_none() {
+                entry.actor.set_stop_cause(Some(StopCause::Idle));
+                entry.finishing = Some(entry.actor.stop_when_finished(TaskWait::RunningThen));
             }
         }
-    }
-
-    /// Stops all actors after their current messages, and starts none again.
-    pub(super) fn interrupt(&self) {
-        let mut state = self.state.locked();
-        state.is_interrupted = true;
-        for entry in state.entries.values_mut() {
-            match entry.phase {
-                Phase::Running => entry.stop(),
-                // It must not go on to run, and may wait for a predecessor.
-                Phase::Starting => entry.host.kill(),
-                Phase::Backoff | Phase::Exited => entry.phase = Phase::Exited,
-            }
-        }
-
-        let keys: Vec<_> = state.entries.keys().cloned().collect();
-        keys.iter().for_each(|key| state.settle(key));
     }
 
     /// Kills the actors that an [interruption](Self::interrupt) has not stopped.
@@ -388,36 +480,12 @@ impl<M: Send + 'static> Actors<M> {
     pub(super) fn kill(&self) {
         let mut state = self.state.locked();
         state.is_interrupted = true;
-        let entries = std::mem::take(&mut state.entries);
-        drop(state);
-        for entry in entries.values() {
+        while let Some((key, entry)) = state.entries.first_key_value() {
+            let key = key.clone();
             entry.host.kill();
-            entry.host.retire();
+            self.remove_entry(&mut state, &key);
         }
-    }
-}
-
-impl<M: Send + 'static> State<M> {
-    /// Starts or removes the actor of a key if it has exited.
-    fn settle(&mut self, key: &str) {
-        let Some(entry) = self.entries.get_mut(key) else {
-            return;
-        };
-        if matches!(entry.phase, Phase::Starting | Phase::Running) {
-            return;
-        }
-
-        let has_messages = entry.actor.queue_depth() > 0 || entry.actor.has_stashed();
-        let is_needed = has_messages && !entry.actor.is_gone();
-        if self.is_interrupted
-            || (entry.phase == Phase::Exited && !is_needed && !entry.is_receiving)
-        {
-            entry.host.retire();
-            self.entries.remove(key);
-        } else if entry.phase == Phase::Exited && is_needed {
-            entry.phase = Phase::Starting;
-            entry.host.start();
-        }
+        self.changed.notify_waiters();
     }
 }
 
@@ -428,11 +496,14 @@ impl<M: Send + 'static> Entry<M> {
             actor,
             host,
             phase: Phase::Exited,
-            identity: 0,
             open_replies: Vec::new(),
+            awaits_reply: false,
             called_at: Instant::now(),
             finishing: None,
+            moving: None,
             is_receiving: false,
+            has_moved_here: false,
+            is_inheriting: false,
             timer: None,
             has_timed_out: false,
             exits: 0,
@@ -455,16 +526,22 @@ impl<M: Send + 'static> Entry<M> {
         }
     }
 
-    fn has_callers(&self, now: Instant) -> bool {
-        let mut open_replies = self.open_replies.iter().filter_map(Weak::upgrade);
-        self.phase != Phase::Running
-            || self.is_receiving
-            || open_replies.any(|replies| replies.are_awaited(now))
+    fn reading(&self) -> NodeReading {
+        let mut reading = NodeReading::new(self.host.path(), "actor", self.host.state().kind());
+        reading.totals.handled = self.host.handled();
+        reading.set_mailbox(&self.host.mailbox_load());
+        reading
     }
 
-    fn stop(&self) {
-        let drains = false;
-        self.host.stop(drains);
+    /// Returns whether it runs, gets no call, and has not been asked to finish.
+    fn is_undisturbed(&self) -> bool {
+        self.phase == Phase::Running && !self.is_receiving && self.finishing.is_none()
+    }
+
+    /// Returns the replies of a call whose caller still waits.
+    fn awaited_replies(&self, now: Instant) -> Option<Arc<OpenReplies>> {
+        let mut open_replies = self.open_replies.iter().rev().filter_map(Weak::upgrade);
+        open_replies.find(|replies| replies.are_awaited(now))
     }
 }
 
@@ -474,22 +551,7 @@ struct Watcher<M> {
     key: Arc<str>,
 }
 
-impl<M: Send + 'static> Watcher<M> {
-    fn before_start(self: Arc<Self>) -> Pin<Box<dyn Future<Output = String> + Send>> {
-        Box::pin(async move {
-            if let Some(actors) = self.actors.upgrade() {
-                if let Some(entry) = actors.state.locked().entries.get_mut(&self.key) {
-                    entry.identity = guest::current();
-                }
-                actors.predecessors.wait_for(&self.key).await;
-                actors.limit(self.key.clone(), Step::Start);
-            }
-            self.key.to_string()
-        })
-    }
-}
-
-impl<M: Send + 'static> Observer for Watcher<M> {
+impl<M: RemoteMessage> Observer for Watcher<M> {
     fn on_life(&self, event: Life) {
         if let Some(actors) = self.actors.upgrade() {
             actors.on_life(&self.key, event);
@@ -497,8 +559,16 @@ impl<M: Send + 'static> Observer for Watcher<M> {
     }
 
     fn on_stopping(&self) {
+        if let Some(actors) = self.actors.upgrade()
+            && let Some(entry) = actors.state.locked().entries.get_mut(&self.key)
+        {
+            actors.clone().limit(self.key.clone(), entry, Step::Cleanup);
+        }
+    }
+
+    fn on_dead_letter(&self, reason: DeadLetterReason) {
         if let Some(actors) = self.actors.upgrade() {
-            actors.limit(self.key.clone(), Step::Cleanup);
+            actors.settings.count_dead_letter(reason);
         }
     }
 }

@@ -601,3 +601,22 @@ fn wait_for_a_host_does_not_prolong_an_ask_that_has_timed_out() {
         assert_eq!(game.gauge(host, "keyed_actors"), 0, "host {host}");
     }
 }
+
+#[test]
+fn monitor_of_an_idle_actor_announces_no_restart() {
+    use treewarden_runtime::MonitorEvent::{Down, Gone};
+
+    let mut game = Game::alone(|keyed| keyed.idle_timeout(SECOND));
+    game.on(0, async |rooms| {
+        let mut monitor = rooms.of("a").ask(Msg::Myself).await.unwrap().monitor();
+        loop {
+            match monitor.next().await.unwrap() {
+                Gone { .. } => break,
+                Down {
+                    restart_follows, ..
+                } => assert!(!restart_follows),
+                _ => {}
+            }
+        }
+    });
+}

@@ -363,63 +363,6 @@ fn actor_of_a_key_cannot_take_the_name_of_another_node() {
 }
 
 #[test]
-fn node_without_candidacies_gets_keys_whenever_it_has_a_host() {
-    let mut game = Game::new(2);
-    game.cluster.founds = true;
-    game.start(0);
-    game.cluster.run_for(3 * SECOND);
-    game.cluster.publishes_candidacies = false;
-    game.cluster.start(1, Kind::Plain);
-
-    for _ in 0..2 {
-        game.cluster.run_for(5 * SECOND);
-        assert_eq!(game.locate_all(1, 100), [0; 100]);
-
-        game.add_rooms(1);
-        game.until_balanced(2);
-        assert!(game.locate_all(0, 100).contains(&1));
-
-        game.cluster.on(1, async |program| {
-            program.tree.terminate_child(ROOMS).await.unwrap();
-            program.tree.delete_child(ROOMS).await.unwrap();
-        });
-    }
-}
-
-#[test]
-fn keys_spread_and_fail_over_from_an_older_node_without_candidacies() {
-    let mut game = Game::new(3);
-    for machine in 0..3 {
-        game.cluster.publishes_candidacies = machine != 0;
-        game.start(machine);
-        game.cluster.run_for(SECOND);
-    }
-    game.until_balanced(3);
-    assert!(game.locate_all(1, 100).contains(&0));
-
-    game.cluster.kill(0);
-    game.cluster.run_for(30 * SECOND);
-    assert!(!game.locate_all(1, 100).contains(&0));
-}
-
-#[test]
-fn keys_move_when_an_older_node_without_candidacies_stops_its_host() {
-    let mut game = Game::new(3);
-    game.cluster.publishes_candidacies = false;
-    for machine in 0..3 {
-        game.start(machine);
-        game.cluster.run_for(SECOND);
-    }
-    game.until_balanced(3);
-    assert!(game.locate_all(1, 100).contains(&0));
-
-    game.cluster.on(0, async |program| {
-        program.tree.terminate_child(ROOMS).await.unwrap();
-    });
-    assert!(!game.locate_all(1, 100).contains(&0));
-}
-
-#[test]
 fn host_that_has_lost_its_role_gives_up_its_buckets() {
     let mut game = Game::new(2);
     game.configure = |keyed| {

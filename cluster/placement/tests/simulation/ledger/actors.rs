@@ -272,9 +272,10 @@ impl Site {
             Ok::<(), Failure>(())
         });
 
-        let mut workers = Supervisor::one_for_one("workers")
-            .intensity(u32::MAX, Duration::from_secs(1))
-            .child(database);
+        let mut workers = Supervisor::one_for_one("workers").child(database);
+        if self.plan.settings.is_some() {
+            workers = workers.intensity(u32::MAX, Duration::from_secs(1));
+        }
         for name in [BACK, FRONT] {
             let clerk = Clerk::new(self);
             let mut child = Child::actor(name, move |_| ready(Ok(clerk.clone())));

@@ -215,7 +215,12 @@ fn random_handling(site: &Site, route: Route, random: &mut Random) -> Handling {
         5..=7 if may_forward => Handling::Forward(Route::Backs),
         8..=10 if may_forward => Handling::Forward(Route::Back(random.below(site.plan.machines))),
         11 => Handling::Drop,
-        12 if site.plan.severity > Severity::Graceful && random.one_in(3) => Handling::Crash,
+        12 if site.plan.severity > Severity::Graceful
+            && random.one_in(3)
+            && (route == Route::Singleton || site.plan.take_restart()) =>
+        {
+            Handling::Crash
+        }
         13..=14 if route == Route::Singleton => Handling::Delegate(Route::Backs),
         15..=16 if route == Route::Singleton => {
             Handling::Delegate(Route::Back(random.below(site.plan.machines)))

@@ -71,6 +71,9 @@ impl Run {
 
     /// A worker stops ahead of its mailbox or is killed, and is restarted at once.
     fn interrupt_worker(&mut self, machine: usize) {
+        if !self.plan.take_restart() {
+            return;
+        }
         let worker = self.random_worker();
         let is_killed = self.cluster.random.one_in(2);
         self.cluster

@@ -9,6 +9,7 @@
 //! | `faults` | What happens to the cluster in the meantime | A row of `FAULTS` |
 //! | `keys`, `topics` | The actors of a `Keyed` and the subscribers of a topic, with their own rules | |
 //! | `scaling` | Runs of those two, from one node to five and back, with pauses and partitions | |
+//! | `states` | Deploys without a crash, which must lose no tell and no state | |
 
 mod actors;
 mod book;
@@ -16,9 +17,11 @@ mod callers;
 mod faults;
 mod keys;
 mod scaling;
+mod states;
 mod topics;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use treewarden_base::random::Random;
@@ -38,8 +41,10 @@ const ENDING_TIME: Duration = Duration::from_secs(40);
 struct Plan {
     machines: usize,
     severity: Severity,
-    /// `None` leaves the actors' mailboxes, drains and idle timeouts at their defaults.
+    /// `None` leaves the actors' mailboxes, drains, idle timeouts and intensities at their defaults.
     settings: Option<Settings>,
+    /// Whether a worker has been restarted. The default intensity allows that once.
+    has_restarted: Arc<AtomicBool>,
     /// How long a tree still runs after its actors have stopped.
     cleanup: Duration,
 }
@@ -71,8 +76,14 @@ impl Plan {
             machines,
             severity,
             settings: (seed / 4).is_multiple_of(2).then_some(settings),
+            has_restarted: Arc::default(),
             cleanup: random.duration_below(SECOND / 2),
         }
+    }
+
+    /// Returns whether a worker may exit without ending its tree.
+    fn take_restart(&self) -> bool {
+        self.settings.is_some() || !self.has_restarted.swap(true, Ordering::Relaxed)
     }
 }
 
@@ -92,6 +103,8 @@ impl Run {
     fn with_plan(seed: u64, plan: Plan) -> Self {
         let mut cluster = Cluster::new(seed, plan.machines, Duration::ZERO);
         cluster.note(format!("{plan:?}"));
+        let has_defaults = plan.settings.is_none();
+        (cluster.journal.has_default_intensity).store(has_defaults, Ordering::Relaxed);
 
         // With the smallest window, a few calls fill a channel.
         if !cluster.random.one_in(4) {

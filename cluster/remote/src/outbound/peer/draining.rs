@@ -1,12 +1,11 @@
 //! Delivers the accepted messages to actors of the other node that are about to stop.
 //!
-//! The acceptor confirms a closed channel when its messages have reached the mailbox. A channel is
-//! closed only after the senders that were already waiting for it, so none of them gets an error.
-//! Later senders open it again.
+//! A channel is [closed](super::closing) only after the senders that were already waiting for it, so none
+//! of them gets an error.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc};
 
-use tokio::time::sleep;
+use serde::{Deserialize, Serialize};
 
 use super::{
     Peer,
@@ -17,11 +16,8 @@ use crate::outbound::ticket::Ticket;
 /// A sender may have chosen its receiver just before the first pass, and send just after it.
 const PASSES: usize = 2;
 
-const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(1);
-const CHECK_INTERVAL_MAX: Duration = Duration::from_millis(32);
-
 /// What [`deliver_accepted`](crate::LinksShared::deliver_accepted) waits for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Awaiting {
     /// The messages are in their mailboxes.
     Arrival,
@@ -62,14 +58,6 @@ impl Peer {
                 closed.is_empty()
             })
             .await;
-        }
-    }
-
-    pub(super) async fn until(&self, mut is_done: impl FnMut(&mut State) -> bool) {
-        let mut interval = CHECK_INTERVAL_MIN;
-        while !is_done(&mut self.locked()) {
-            sleep(interval).await;
-            interval = CHECK_INTERVAL_MAX.min(interval * 2);
         }
     }
 }

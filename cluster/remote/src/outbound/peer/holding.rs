@@ -1,9 +1,7 @@
 //! Replaces the working links to a node without losing a tell.
 //!
-//! The acceptor may discard the backlog of an ended link. A *hold* therefore closes the channels with
-//! [user data](super::TargetKey::has_user_data), and the acceptor confirms each one when its
-//! messages have reached the mailbox. Their senders wait until the hold ends, also if the link ends
-//! in the meantime.
+//! A *hold* [closes](super::closing) the channels with [user data](super::TargetKey::has_user_data). Their
+//! senders wait until the hold ends, also if the link ends in the meantime.
 
 use std::sync::Arc;
 
@@ -36,11 +34,8 @@ impl Hold {
     /// Waits until no held channel is open.
     pub(crate) async fn confirmed(&self) {
         for peer in &self.0 {
-            peer.until(|state| {
-                let mut channels = state.channels.values_mut();
-                !channels.any(|channel| channel.is_held && channel.number.is_some())
-            })
-            .await;
+            peer.until_none(|channel| channel.is_held && channel.number.is_some())
+                .await;
         }
     }
 
@@ -79,16 +74,12 @@ impl Peer {
 impl State {
     fn hold(&mut self) {
         self.is_holding = true;
-        for slot in self.slots() {
-            let channel = self.channel(slot);
+        for channel in self.channels.values_mut() {
             channel.is_held = channel.key.has_user_data();
-            if channel.is_held && channel.number.is_some() {
-                self.close_after_queued(slot);
-
-                // New messages wait for the confirmation, so the route must notice a broken
-                // connection.
-                self.silence.get_or_insert(0);
-            }
+        }
+        if self.close_all(|channel| channel.is_held) {
+            // New messages wait for the confirmations, so the route must notice a broken connection.
+            self.silence.get_or_insert(0);
         }
     }
 }

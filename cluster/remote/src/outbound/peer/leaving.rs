@@ -1,8 +1,6 @@
 //! What happens to a peer's messages when the node at either end shuts down gracefully.
 //!
-//! **This node leaves.** The acceptor may discard the backlog of an ended link. A *flush* therefore
-//! closes the channels first, and the acceptor confirms each one when its messages have reached the
-//! mailbox.
+//! **This node leaves.** A *flush* [closes](super::closing) the channels first.
 //!
 //! **The other node leaves.** From its announcement on, new messages are returned. Before its
 //! goodbye, it reports how much it has read. The asks beyond that point were certainly not handled,
@@ -59,21 +57,16 @@ impl Peer {
                 channel.return_waiting(Unsent::ShutDown, &mut aftermath);
             }
         }
-        for slot in Vec::from_iter(state.slot_of_number.values().copied()) {
-            if state.is_flushing(slot) {
-                state.close_after_queued(slot);
-            }
-        }
+        state.close_all(|channel| channel.key.is_of_application());
 
         drop(state);
         aftermath.settle();
     }
 
-    /// Returns whether no further confirmation can arrive.
-    pub(crate) fn is_flushed(&self) -> bool {
-        let mut state = self.locked();
-        let mut channels = state.channels.values_mut();
-        channels.all(|channel| channel.unconfirmed_tells() == 0)
+    /// Waits until no further confirmation can arrive.
+    pub(crate) async fn flushed(&self) {
+        self.until_none(|channel| channel.unconfirmed_tells() > 0)
+            .await;
     }
 
     /// Logs the tells that the flush has left unconfirmed.

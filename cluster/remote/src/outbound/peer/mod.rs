@@ -17,6 +17,7 @@
 //!   that grows with the number of failures.
 
 mod asks;
+mod closing;
 mod draining;
 mod holding;
 mod leaving;

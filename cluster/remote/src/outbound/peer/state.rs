@@ -62,7 +62,7 @@ pub(super) struct State {
     pub(super) idle: VecDeque<ChannelId>,
     pub(super) slot_of_number: HashMap<u32, ChannelId>,
     /// How many channels in `slot_of_number` are closing. The receiver no longer counts them.
-    closing: usize,
+    pub(super) closing: usize,
     pub(super) next_channel_number: u32,
     /// Channels with waiting senders that have credit but need queue capacity.
     pub(super) waiting_for_room: VecDeque<ChannelId>,
@@ -133,7 +133,7 @@ pub(super) struct Channel {
     /// Whether a fragmented message is being written. Later messages wait for it.
     pub(super) is_sending_large: bool,
     /// Whether the channel is closed once that message has been written.
-    closes_after_large: bool,
+    pub(super) closes_after_large: bool,
 }
 
 /// Deferred actions that run after the lock is released.
@@ -273,28 +273,6 @@ impl State {
         if let Some(position) = self.idle.iter().position(is_quiet)
             && let Some(slot) = self.idle.remove(position)
         {
-            self.close(slot);
-        }
-    }
-
-    pub(super) fn close(&mut self, slot: ChannelId) {
-        if let Some(channel) = self.channels.get_mut(slot)
-            && let Some(number) = channel.number
-        {
-            self.closing += usize::from(!channel.is_closing);
-            channel.is_closing = true;
-            self.queue.push(&Frame::Close { channel: number });
-        }
-    }
-
-    /// Closes an open channel after the messages that it has queued. A fragmented message must be
-    /// written completely before that.
-    pub(super) fn close_after_queued(&mut self, slot: ChannelId) {
-        let channel = self.channel(slot);
-        if channel.is_sending_large {
-            channel.closes_after_large = true;
-        } else if !channel.is_closing {
-            self.idle.retain(|&idle| idle != slot);
             self.close(slot);
         }
     }

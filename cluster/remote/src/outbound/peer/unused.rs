@@ -1,9 +1,7 @@
 //! Closes a link that is not used, without losing or reordering a message.
 //!
-//! The acceptor may discard the backlog of an ended link. The first check that finds the link unused
-//! therefore closes only its channels, and the acceptor confirms each one when its messages have
-//! reached the mailbox. A later check closes the link itself. From that moment, new frames wait for
-//! the next link.
+//! The first check that finds the link unused [closes](super::closing) its channels. A later check closes
+//! the link itself. From that moment, new frames wait for the next link.
 
 use std::sync::Arc;
 
@@ -24,15 +22,11 @@ impl Peer {
         {
             return;
         }
-        if state.slot_of_number.is_empty() {
+        if !state.close_all(|_| true) {
             state.phase = Phase::Dialing;
             state.queue = Queue::for_next_link();
             return;
         }
-        for slot in state.slot_of_number.values().copied().collect::<Vec<_>>() {
-            state.close(slot);
-        }
-        state.idle.clear();
         // New messages wait for the confirmations, so the route must notice a broken connection.
         state.silence.get_or_insert(0);
     }

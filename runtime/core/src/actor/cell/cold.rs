@@ -28,6 +28,7 @@ use treewarden_base::sync::MutexExt;
 use super::{
     Core, command, finish,
     lifecycle::{Input, Phase},
+    moving::StopCause,
     stream_gate::StreamGate,
 };
 use crate::actor::intake;
@@ -106,6 +107,7 @@ struct ColderState {
     /// It applies only while [`command::IN_RESTART_GROUP`] is set.
     restart_group: Option<RestartGroup>,
     own_messages: OwnMessages,
+    stop_cause: Option<StopCause>,
     /// [`command::FINISH`] is set while it is here, or with the run loop.
     finish: Option<Box<finish::Request>>,
 }
@@ -380,6 +382,21 @@ impl Core {
                 self.return_finish(None);
             }
             self.wake_restart_group();
+        }
+    }
+
+    pub(super) fn set_stop_cause(&self, cause: Option<StopCause>) {
+        self.make_cold().colder().stop_cause = cause;
+    }
+
+    pub(super) fn stop_cause(&self) -> Option<StopCause> {
+        let cause = self.cold()?.colder.as_ref()?.stop_cause;
+        cause.filter(|_| self.lifecycle().is_shutdown)
+    }
+
+    pub(super) fn report_dead_letter(&self, reason: crate::DeadLetterReason) {
+        if let Some(observer) = self.observer() {
+            observer.on_dead_letter(reason);
         }
     }
 

@@ -64,6 +64,9 @@ pub(crate) const FINISH_TASKS: u32 = 1 << 25;
 /// A flag, not a command: the run loop will read this word before it parks, so it needs no wake-up.
 const ATTENDS: u32 = 1 << 26;
 
+/// Offer each message to the [heir](super::moving) of the address. The bit is never cleared.
+pub(super) const BEQUEATH: u32 = 1 << 27;
+
 /// Returns the command word after `input`.
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn stepped(word: u32, input: Input) -> u32 {

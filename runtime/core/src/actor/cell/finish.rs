@@ -112,7 +112,10 @@ impl Request {
             return None;
         }
         let tasks_are_done = |core: &Core| self.are_tasks_done(core, address);
-        if address.has_stashed() || !has_finished(&**address, tasks_are_done) {
+
+        // An heir gets the stash, which the messages that it has taken could no longer open.
+        let has_heir = address.core().commands() & command::BEQUEATH != 0;
+        if (address.has_stashed() && !has_heir) || !has_finished(&**address, tasks_are_done) {
             return Some(self);
         }
 

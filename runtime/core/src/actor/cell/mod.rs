@@ -6,6 +6,7 @@
 //! | `command` | the control lane: commands as bits of one word |
 //! | `lifecycle` | the requests to stop, drain or recycle, as a pure state machine |
 //! | `finish`, `recycling` | when an actor has finished its work; the replacement of its instance |
+//! | `moving` | passing unhandled messages to another address |
 //! | `guarded` | polling user code, with kill checks, panic handling and the actor's scope |
 //! | `cold` | rarely used state: watchers, an observer, resources, a stash |
 //! | `address` | the task of an address, and the memory that an idle actor frees |
@@ -68,6 +69,7 @@ pub(crate) mod guarded;
 mod handling;
 mod injected;
 pub(crate) mod lifecycle;
+pub(crate) mod moving;
 mod park;
 pub(crate) mod poll_budget;
 mod recycling;
@@ -304,6 +306,7 @@ impl<M> Cell<M> {
     }
 
     pub(crate) fn record_dead(&self, reason: DeadLetterReason, context: Option<&MessageContext>) {
+        self.core.report_dead_letter(reason);
         let criticality = context.map_or_else(Default::default, MessageContext::criticality);
         self.core
             .system

@@ -180,12 +180,19 @@ fn take_next<A: Actor, W: Watch>(
 ) -> Next {
     let cell = serving.cell;
     let commands = cell.core.commands();
-    const RARE: u32 =
-        lifecycle::WANT_BITS | command::KILL | command::REPLAY | command::FAIL | command::INJECT;
-    if commands & RARE != 0
-        && let Some(next) = next_by_command(serving.shared, commands)
-    {
-        return next;
+    const RARE: u32 = lifecycle::WANT_BITS
+        | command::KILL
+        | command::REPLAY
+        | command::FAIL
+        | command::INJECT
+        | command::BEQUEATH;
+    if commands & RARE != 0 {
+        if let Some(next) = next_by_command(serving.shared, commands) {
+            return next;
+        }
+        if commands & command::BEQUEATH != 0 {
+            return serving.bequeath_next(commands);
+        }
     }
 
     let ServeGuard {
@@ -393,6 +400,18 @@ impl<M: Send + 'static, W: Watch> ServeGuard<'_, M, W> {
     fn pass_over(&mut self, reason: DeadLetterReason) -> Next {
         if let Some(envelope) = self.consumer.pop() {
             self.cell.discard(envelope, reason);
+        }
+        Next::PassOver
+    }
+
+    /// Offers the next message of the queue to the heir. The actor handles it if that declines.
+    #[cold]
+    fn bequeath_next(&mut self, commands: u32) -> Next {
+        let Some(envelope) = self.consumer.pop() else {
+            return next_without_message(self.shared, commands);
+        };
+        if let Some(declined) = self.cell.offer_to_heir(envelope, false) {
+            self.cell.replay(declined);
         }
         Next::PassOver
     }

@@ -92,7 +92,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
             let Some(envelope) = self.consumer.pop() else {
                 break;
             };
-            self.cell.discard(envelope, reason);
+            self.cell.bequeath_or_discard(envelope, reason);
         }
         self.consumer.publish();
     }
@@ -130,7 +130,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         // `None` until it has done so.
         while !cell.queue.is_empty() {
             match self.consumer.pop() {
-                Some(envelope) => cell.discard(envelope, DeadLetterReason::Gone),
+                Some(envelope) => cell.bequeath_or_discard(envelope, DeadLetterReason::Gone),
                 None => std::thread::yield_now(),
             }
         }
@@ -157,6 +157,9 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
 
         // This event carries the last exit reason, so it must come after `set_last_exit`.
         cell.core.tell_gone();
+        if cell.has_heir() {
+            cell.set_heir(None);
+        }
         cell.core.forget_observer();
     }
 

@@ -53,19 +53,6 @@ struct Entry {
     end: Option<oneshot::Sender<Ending>>,
 }
 
-/// A handler or a task of an actor.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Caller(Waiter);
-
-impl Caller {
-    /// Returns the caller on this thread. A guest is none, because its host keeps running while the
-    /// guest waits.
-    #[must_use]
-    pub fn current() -> Option<Self> {
-        scope::waiter().filter(|_| !scope::is_guest()).map(Self)
-    }
-}
-
 /// One wait of a handler or a task. Inspections see it from its report until it is dropped.
 #[derive(Debug, Default)]
 pub struct ExternalWait(Option<Box<Reported>>);
@@ -81,7 +68,9 @@ impl ExternalWait {
     #[cold]
     pub fn report(&mut self, describe: &dyn Describe) {
         static REPORTED: AtomicU64 = AtomicU64::new(0);
-        let (None, Some(Caller(waiter))) = (&self.0, Caller::current()) else {
+        // The host of a guest keeps running while the guest waits.
+        let waiter = scope::waiter().filter(|_| !scope::is_guest());
+        let (None, Some(waiter)) = (&self.0, waiter) else {
             return;
         };
 
@@ -152,15 +141,6 @@ impl<F> fmt::Debug for Reporting<'_, F> {
     }
 }
 
-/// The code of an actor whose waits an inspection follows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Code {
-    /// The handler, which keeps the actor from taking its next message.
-    Handler,
-    /// Also all its tasks, which a graceful stop waits for.
-    HandlerAndTasks,
-}
-
 /// An actor of any message type, as a search for cycles sees it.
 #[derive(Clone)]
 pub struct Inspected(Arc<dyn Target>);
@@ -204,14 +184,14 @@ impl Inspected {
         self.0.core().handled()
     }
 
-    /// Returns the external waits of the actor's `code`, and of the local actors and tasks that it
+    /// Returns the external waits of the actor's handler, and of the local actors and tasks that it
     /// waits for.
     ///
     /// All of those are probed, so the next call also returns the waits that are not reported yet.
     #[must_use]
-    pub fn external_waits(&self, code: Code) -> Vec<FoundWait> {
+    pub fn external_waits(&self) -> Vec<FoundWait> {
         let detector = self.0.core().system.deadlock_detector();
-        let waiters = detector.probe_from(&*self.0, code);
+        let waiters = detector.probe_from(&*self.0);
 
         let waits = WAITS.get();
         let waits = waits.locked();

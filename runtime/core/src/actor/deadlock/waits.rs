@@ -16,7 +16,6 @@ use treewarden_base::sync::MutexExt;
 use super::{
     DeadlockDetector, Target,
     cycle::{Cycle, Step},
-    external::Code,
     graph::{Awaited, WaitGraph, WaitId},
 };
 use crate::{
@@ -276,15 +275,8 @@ impl Waits {
 
 impl DeadlockDetector {
     /// Probes an actor and everything that it is known to wait for, and returns those waiters.
-    pub(super) fn probe_from(&self, actor: &dyn Target, code: Code) -> Vec<RangeInclusive<Waiter>> {
-        let mut start = vec![Waiter::handler_of(actor.address())];
-        if code == Code::HandlerAndTasks
-            && let Some(tasks) = actor.core().running_tasks()
-        {
-            start.push(Waiter::tasks_of(actor.address(), 0));
-            tasks.probe();
-        }
-
+    pub(super) fn probe_from(&self, actor: &dyn Target) -> Vec<RangeInclusive<Waiter>> {
+        let start = vec![Waiter::handler_of(actor.address())];
         let mut awaited = Vec::new();
         let mut follows = |entry: &Entry| {
             let is_blocking = entry.is_blocking();

@@ -1,15 +1,13 @@
 //! Calls to the current holder of a name.
 //!
-//! A call waits in its caller's task, so that a failure can return its message. Only a tell that
-//! would deadlock there goes to a [`Buffer`].
+//! A call waits in its caller's task, so that a failure can return its message. While a singleton moves
+//! or starts, its next holder has a *reception* in the [`reception_group`], which accepts the tells.
 //!
 //! A call is sent only over an established link. Otherwise, a call that follows a crash would be
 //! queued for a link that never opens, and would fail although the next holder could handle it.
 
-mod buffered;
-
 use std::{
-    future::{pending, poll_fn},
+    future::pending,
     pin::pin,
     sync::{Arc, Mutex, Weak},
     task::{Context, Waker},
@@ -24,17 +22,15 @@ use tokio::{
 use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
 use treewarden_runtime::{
-    AskError, MessageContext, TellError, plumbing::routing::AskTerms,
-    plumbing::waits::ExternalWait, wire,
+    AskError, MessageContext, TellError,
+    plumbing::routing::{AskTerms, hash_of},
+    wire,
 };
 
-use super::{ask::Question, buffer::Buffer};
+use super::{ask::Question, hints::SelfCall};
 use crate::{
     groups::{
-        Address, ClusterGroups, ClusterRef, ClusterTellError, Found,
-        cycles::{CallWait, Diversion, Party},
-        drain,
-        handle::Nameless,
+        Address, ClusterGroups, ClusterRef, ClusterTellError, Found, drain,
         local::LocalAsks,
         watch::{Subject, Watch},
     },
@@ -47,6 +43,14 @@ const REDIAL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long a call that found the holder stopped waits for the directory to confirm that. An actor
 /// that its supervisor can start again keeps its name, and the call then fails.
 const CONFIRMATION_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The start of the names of all groups of receptions.
+pub(in crate::groups) const RECEPTION_PREFIX: &str = "~reception/";
+
+/// Returns the group whose members accept the tells to `name` while that has no holder.
+pub fn reception_group(name: &str) -> String {
+    format!("{RECEPTION_PREFIX}{:x}", hash_of(name))
+}
 
 /// The limits for calls that wait while a name has no holder. See [`ClusterGroups::named_with`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -93,8 +97,8 @@ pub(super) struct Named<M> {
     lookup: Mutex<Lookup<M>>,
     /// Has a permit for each further call that may wait.
     capacity: Semaphore,
-    /// The search that the waiting calls share.
-    search: Mutex<Weak<Search>>,
+    /// The search that the waiting calls share, for each kind of [`Call`].
+    searches: [Mutex<Weak<Search>>; 2],
 }
 
 /// A task that follows the directory until the name has a holder, so that a change of the directory
@@ -112,14 +116,24 @@ struct Lookup<M> {
     /// The directory's generation before the lookup, or `None` before the first one.
     generation: Option<u64>,
     holder: Option<Holder<M>>,
+    /// Whether `holder` is only a reception, which gets no asks.
+    is_reception: bool,
+}
+
+impl<M> Lookup<M> {
+    fn receiver(&self, call: Call) -> Option<Holder<M>> {
+        let holder = self.holder.as_ref();
+        holder
+            .filter(|_| call == Call::Tell || !self.is_reception)
+            .cloned()
+    }
 }
 
 struct Holder<M> {
     actor: ClusterRef<M>,
-    /// `None` for a singleton that is called while it does not hold its name.
-    address: Option<Arc<Address>>,
+    address: Arc<Address>,
     /// Whether its node has announced that it is draining or stopped. A local holder refuses
-    /// messages itself, so this is set only for one that calls itself at the end of its handover.
+    /// messages itself, so this is not set for it.
     is_stopped: bool,
     /// Present if it is local.
     asks: Option<LocalAsks>,
@@ -147,16 +161,9 @@ impl<M> Clone for Holder<M> {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Call {
+pub(super) enum Call {
     Tell,
     Ask,
-}
-
-/// The successful end of a call's wait.
-enum Waited<M> {
-    Holder(Holder<M>),
-    /// A singleton without its name waits for the sender of this tell.
-    Diverted(Arc<Buffer>),
 }
 
 /// The reason why a call was not sent to a holder.
@@ -166,8 +173,8 @@ enum NoHolder {
     /// This node stops, and no other one can become the holder.
     Deserted,
     TooManyCalls,
-    /// The deadline of an ask has passed behind the buffered tells of its caller.
-    Expired,
+    /// The next holder starts only after the caller has stopped.
+    SelfAsk,
     ShutDown,
 }
 
@@ -186,9 +193,10 @@ impl<M: RemoteMessage> Named<M> {
             lookup: Mutex::new(Lookup {
                 generation: None,
                 holder: None,
+                is_reception: false,
             }),
             capacity: Semaphore::new(limits.calls),
-            search: Mutex::default(),
+            searches: Default::default(),
         }
     }
 
@@ -201,39 +209,43 @@ impl<M: RemoteMessage> Named<M> {
         .into()
     }
 
-    /// Returns the holder, unless it is known to be unreachable or stopped, or a message to it would
-    /// overtake the caller's buffered tells.
-    pub(super) fn running_holder(&self) -> Option<ClusterRef<M>> {
-        let holder = self.cached()?;
-        (!holder.is_stopped && self.own_buffer().is_none()).then_some(holder.actor)
+    /// Returns the receiver of a call, unless it is known to be unreachable or stopped.
+    pub(super) fn running_holder(&self, call: Call) -> Option<ClusterRef<M>> {
+        let holder = self.cached(call)?;
+        (!holder.is_stopped).then_some(holder.actor)
     }
 
-    fn cached(&self) -> Option<Holder<M>> {
+    fn cached(&self, call: Call) -> Option<Holder<M>> {
         let generation = self.groups.generation();
         let lookup = self.lookup.locked();
         if lookup.generation == Some(generation) {
-            return lookup.holder.clone();
+            return lookup.receiver(call);
         }
         drop(lookup);
 
-        self.look_up()
+        self.look_up(call)
     }
 
     /// Reads the holder from the directory, and caches it. A call that a change has woken cannot use
     /// the cache, because the directory publishes a change before it raises its generation.
-    fn look_up(&self) -> Option<Holder<M>> {
+    fn look_up(&self, call: Call) -> Option<Holder<M>> {
         let generation = Some(self.groups.generation());
-        let found = self
-            .groups
-            .whereis(&self.name)
-            .filter(|found| found.is_reachable);
-        let holder = found.and_then(|found| self.holder_at(&found));
+        let is_reachable = |found: &Found| found.is_reachable;
+        let found = self.groups.whereis(&self.name).filter(is_reachable);
+        let is_reception = found.is_none();
+        let found = found.or_else(|| {
+            let receptions = self.groups.addresses(&reception_group(&self.name));
+            receptions.into_iter().find(is_reachable)
+        });
 
-        *self.lookup.locked() = Lookup {
+        let lookup = Lookup {
             generation,
-            holder: holder.clone(),
+            holder: found.and_then(|found| self.holder_at(&found)),
+            is_reception,
         };
-        holder
+        let receiver = lookup.receiver(call);
+        *self.lookup.locked() = lookup;
+        receiver
     }
 
     fn holder_at(&self, found: &Found) -> Option<Holder<M>> {
@@ -244,7 +256,7 @@ impl<M: RemoteMessage> Named<M> {
         let is_local = actor.is_local();
         Some(Holder {
             actor,
-            address: Some(Arc::new(address.clone())),
+            address: Arc::new(address.clone()),
             is_stopped: !is_local && self.groups.is_stopped(address),
             asks: is_local
                 .then(|| self.groups.local_asks(&address.target))
@@ -264,24 +276,10 @@ impl<M: RemoteMessage> Named<M> {
     }
 
     pub(super) async fn tell(self: &Arc<Self>, mut message: M) -> Result<(), ClusterTellError<M>> {
-        if self.groups.directory.buffers.has_any()
-            && let Some(buffer) = self.buffer_without_search()
-        {
-            if !buffer.origin.is_closed() {
-                return self.tell_later(buffer, message).await;
-            }
-            if let Err(reason) = self.wait_for_earlier_tells(buffer, Call::Tell, None).await {
-                return Err(self.tell_error(reason, message));
-            }
-        }
-
         let mut deadline = Instant::now() + self.wait_time;
         loop {
             let holder = match self.wait_for_holder(deadline, Call::Tell).await {
-                Ok(Waited::Holder(holder)) => holder,
-                Ok(Waited::Diverted(buffer)) => {
-                    return self.tell_later(buffer, message).await;
-                }
+                Ok(holder) => holder,
                 Err(reason) => return Err(self.tell_error(reason, message)),
             };
 
@@ -298,7 +296,8 @@ impl<M: RemoteMessage> Named<M> {
             deadline = Instant::now() + self.wait_time;
             let is_repeated = match error {
                 ClusterTellError::Local(TellError::Stopped(_) | TellError::Gone(_)) => {
-                    self.is_replaced(&holder, deadline, || true).await
+                    self.is_replaced(&holder, Call::Tell, deadline, || true)
+                        .await
                 }
                 ClusterTellError::Remote(
                     RemoteTellError::Disconnected(_) | RemoteTellError::NodeDown(_),
@@ -315,12 +314,6 @@ impl<M: RemoteMessage> Named<M> {
                 yield_now().await;
             }
         }
-    }
-
-    /// Returns the singleton without its name, if that makes the call.
-    fn calling_singleton(&self) -> Option<Nameless<M>> {
-        let singleton = self.groups.local_singleton::<M>(&self.name);
-        singleton.filter(|singleton| singleton.actor.is_current())
     }
 
     /// Asks the holder of the name. If the holder has not handled the request because it has
@@ -351,20 +344,14 @@ impl<M: RemoteMessage> Named<M> {
         let request = Repeatable::new(&links, question)?;
         drop(links);
 
-        if let Some(buffer) = self.own_buffer() {
-            let sent = self.wait_for_earlier_tells(buffer, Call::Ask, own_deadline);
-            sent.await.map_err(|reason| self.ask_error(reason))?;
-            deadline = next_deadline();
-        }
-
         loop {
-            let holder = match self.wait_for_holder(deadline, Call::Ask).await {
-                Ok(Waited::Holder(holder)) => holder,
-                Ok(Waited::Diverted(_)) => unreachable!("a search diverts only tells"),
-                Err(reason) => return Err(self.ask_error(reason)),
-            };
+            let holder = self.wait_for_holder(deadline, Call::Ask).await;
+            let holder = holder.map_err(|reason| self.ask_error(reason))?;
             if holder.is_stopped {
-                if self.is_replaced(&holder, deadline, || true).await {
+                if self
+                    .is_replaced(&holder, Call::Ask, deadline, || true)
+                    .await
+                {
                     continue;
                 }
                 return Err(AskError::Dead.into());
@@ -415,7 +402,9 @@ impl<M: RemoteMessage> Named<M> {
             let has_restarted = || holder.incarnation() != incarnation;
             let is_repeated = has_stopped
                 && request.can_repeat()
-                && self.is_replaced(&holder, deadline, has_restarted).await;
+                && self
+                    .is_replaced(&holder, Call::Ask, deadline, has_restarted)
+                    .await;
             if !is_repeated {
                 return Err(error);
             }
@@ -427,74 +416,59 @@ impl<M: RemoteMessage> Named<M> {
         self: &Arc<Self>,
         deadline: Instant,
         call: Call,
-    ) -> Result<Waited<M>, NoHolder> {
-        if let Some(holder) = self.cached().filter(needs_no_link) {
-            return Ok(Waited::Holder(holder));
+    ) -> Result<Holder<M>, NoHolder> {
+        if let Some(holder) = self.cached(call).filter(needs_no_link) {
+            return Ok(holder);
         }
 
-        // The name gets no holder while this start or handler waits. A handover lasts while the
-        // mailbox has messages, so a further one is still handled then.
-        if let Some(myself) = self.calling_singleton() {
-            return Ok(Waited::Holder(Holder {
-                is_stopped: myself.has_withdrawn && myself.actor.queue_depth() == 0,
-                actor: ClusterRef::Local(myself.actor),
-                address: None,
-                asks: None,
-            }));
+        // The name gets no holder while this start or handler waits.
+        match (self.groups.self_call(&self.name), call) {
+            (SelfCall::No, _) | (SelfCall::WithReception, Call::Tell) => {}
+            (SelfCall::WithoutReception, Call::Tell) => return Err(NoHolder::Deserted),
+            (_, Call::Ask) => return Err(NoHolder::SelfAsk),
         }
 
         // Without its node, a blocking caller has no runtime for the timer below.
         self.groups.directory.links().ok_or(NoHolder::ShutDown)?;
 
         let Ok(_permit) = self.capacity.try_acquire() else {
-            self.dial_unless_searching();
+            self.dial_unless_searching(call);
             return Err(NoHolder::TooManyCalls);
         };
 
-        let search = async {
-            tokio::select! {
-                biased;
-                found = self.await_search() => found.map(Waited::Holder),
-                origin = until_diverted(&self.name, &self.provider, call) => {
-                    let buffer = self.groups.directory.buffers.open(&origin);
-                    Ok(Waited::Diverted(buffer.expect("only an actor reports its wait")))
-                }
-            }
-        };
-
         // The box keeps the future of a call that need not wait small.
-        let found = Box::pin(timeout_at(deadline, search)).await;
+        let found = Box::pin(timeout_at(deadline, self.await_search(call))).await;
         found.unwrap_or(Err(NoHolder::TimedOut))
     }
 
     /// Requests a link to the holder for later calls. If no call may wait, no search does that.
     #[cold]
-    fn dial_unless_searching(&self) {
-        if self.search.locked().strong_count() > 0 {
+    fn dial_unless_searching(&self, call: Call) {
+        if self.searches[call as usize].locked().strong_count() > 0 {
             return;
         }
-        if let Some(ClusterRef::Remote(holder)) = self.running_holder() {
+        if let Some(ClusterRef::Remote(holder)) = self.running_holder(call) {
             // The first poll starts the dial.
             let _ = pin!(holder.connect()).poll(&mut Context::from_waker(Waker::noop()));
         }
     }
 
-    async fn await_search(self: &Arc<Self>) -> Result<Holder<M>, NoHolder> {
+    async fn await_search(self: &Arc<Self>, call: Call) -> Result<Holder<M>, NoHolder> {
         loop {
-            let search = self.join_search().ok_or(NoHolder::ShutDown)?;
+            let search = self.join_search(call).ok_or(NoHolder::ShutDown)?;
             (*search.outcome.read().await)?;
 
             // The holder may have been lost again before this call was polled.
-            if let Some(holder) = self.cached().filter(needs_no_link) {
+            if let Some(holder) = self.cached(call).filter(needs_no_link) {
                 return Ok(holder);
             }
         }
     }
 
     /// Returns the running search, or starts one. Returns `None` if the node was dropped.
-    fn join_search(self: &Arc<Self>) -> Option<Arc<Search>> {
+    fn join_search(self: &Arc<Self>, call: Call) -> Option<Arc<Search>> {
         let links = self.groups.directory.links()?;
-        let mut current = self.search.locked();
+        let mut current = self.searches[call as usize].locked();
         let is_running = |search: &Arc<Search>| search.outcome.try_read().is_err();
         if let Some(search) = current.upgrade().filter(is_running) {
             return Some(search);
@@ -515,17 +489,17 @@ impl<M: RemoteMessage> Named<M> {
             tokio::select! {
                 biased;
                 _ = abandoned => {}
-                found = named.follow_directory() => *outcome = found,
+                found = named.follow_directory(call) => *outcome = found,
             }
         });
         Some(search)
     }
 
     /// Waits until the name has a holder that needs no new link.
-    async fn follow_directory(&self) -> Result<(), NoHolder> {
-        let mut name = self.watch(Subject::Name(self.name.clone()));
+    async fn follow_directory(&self, call: Call) -> Result<(), NoHolder> {
+        let mut name = self.watch_holders();
         loop {
-            let unconnected = match self.look_up() {
+            let unconnected = match self.look_up(call) {
                 Some(holder) if needs_no_link(&holder) => return Ok(()),
                 holder => holder,
             };
@@ -549,7 +523,7 @@ impl<M: RemoteMessage> Named<M> {
     /// Resolves when the name gets no further holder. That depends on membership, so it is polled.
     async fn until_deserted(&self) {
         loop {
-            match self.groups.is_deserted(&self.provider, None) {
+            match self.groups.is_deserted(&self.provider) {
                 Some(true) => return,
                 Some(false) => sleep(REDIAL_INTERVAL).await,
                 None => pending().await,
@@ -565,6 +539,7 @@ impl<M: RemoteMessage> Named<M> {
     async fn is_replaced(
         &self,
         holder: &Holder<M>,
+        call: Call,
         deadline: Instant,
         had_stopped: impl FnOnce() -> bool,
     ) -> bool {
@@ -573,12 +548,8 @@ impl<M: RemoteMessage> Named<M> {
             return false;
         }
 
-        // Only a singleton that calls itself has no address.
-        let Some(address) = &holder.address else {
-            return true;
-        };
-
-        let mut name = self.watch(Subject::Name(self.name.clone()));
+        let address = &holder.address;
+        let mut name = self.watch_holders();
         let mut stop = self.watch(Subject::Stop(Address::clone(address)));
         let deadline = deadline.min(Instant::now() + CONFIRMATION_TIMEOUT);
 
@@ -610,7 +581,7 @@ impl<M: RemoteMessage> Named<M> {
         // The announcement of a stop usually arrives after the refusal that this stop has caused.
         let mut was_announced = holder.is_stopped;
         while let Some(now) = self
-            .look_up()
+            .look_up(call)
             .filter(|now| is_unchanged(now, was_announced))
         {
             was_announced |= now.is_stopped;
@@ -633,9 +604,16 @@ impl<M: RemoteMessage> Named<M> {
         self.groups.directory.watches.watch(subject)
     }
 
+    fn watch_holders(&self) -> Holders {
+        Holders {
+            name: self.watch(Subject::Name(self.name.clone())),
+            receptions: self.watch(Subject::Group(reception_group(&self.name))),
+        }
+    }
+
     fn tell_error(&self, reason: NoHolder, message: M) -> ClusterTellError<M> {
         ClusterTellError::Remote(match reason {
-            NoHolder::TimedOut | NoHolder::Deserted | NoHolder::Expired => {
+            NoHolder::TimedOut | NoHolder::Deserted | NoHolder::SelfAsk => {
                 RemoteTellError::NoReceiver {
                     message,
                     target: self.describe(),
@@ -652,26 +630,27 @@ impl<M: RemoteMessage> Named<M> {
                 target: self.describe(),
             },
             NoHolder::TooManyCalls => AskError::Refused.into(),
-            NoHolder::Expired => AskError::Expired.into(),
+            NoHolder::SelfAsk => AskError::SelfAsk.into(),
             NoHolder::ShutDown => RemoteAskError::ShutDown,
         }
     }
 }
 
-/// Reports a call's wait for the holder of `name` to the search for [cycles](crate::groups::cycles),
-/// and returns the singleton that waits for the caller if the search ends it.
-async fn until_diverted(name: &str, provider: &str, call: Call) -> Diversion {
-    // The buckets of a keyed set are no singletons.
-    let mut wait = ExternalWait::default();
-    if name == provider {
-        wait.report(&CallWait {
-            party: Party::Singleton(name.to_owned()),
-            is_tell: call == Call::Tell,
-        });
-    }
+/// Follows the actors that can receive the calls to one name.
+struct Holders {
+    name: Watch,
+    receptions: Watch,
+}
 
-    let ending = poll_fn(|cx| wait.poll_ended(cx)).await;
-    *ending.downcast().expect("only an inspection ends a wait")
+impl Holders {
+    /// Like [`Watch::changed`].
+    async fn changed(&mut self) -> Option<()> {
+        tokio::select! {
+            biased;
+            change = self.name.changed() => change,
+            change = self.receptions.changed() => change,
+        }
+    }
 }
 
 /// Returns whether a call can proceed without waiting for a new link.
