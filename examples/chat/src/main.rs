@@ -4,7 +4,8 @@ mod terminal;
 
 use std::process::ExitCode;
 
-use treewarden::{cluster::Node, prelude::*, singleton::Singleton, supervisor};
+use treewarden::singleton::{Handoff, Singleton};
+use treewarden::{cluster::Node, prelude::*, supervisor};
 
 /// Each node has a room, which shows the chat.
 struct Room;
@@ -29,6 +30,15 @@ impl Counter {
     }
 }
 
+/// The count moves with the counter when its node stops gracefully.
+impl Handoff for Counter {
+    type State = u64;
+
+    fn hand_off(self) -> u64 {
+        self.0
+    }
+}
+
 async fn say(node: &Node, counter: &CounterClient, text: &str) -> Result<(), Failure> {
     let number = counter.next().await?; // This waits if the counter is moving to another node.
     let line = format!("#{number} <{}> {text}", node.id().name);
@@ -46,7 +56,9 @@ async fn main() -> ExitCode {
 
     supervisor::run(async {
         let node = Node::from_env(&System::new("chat")).await?;
-        let counter = Singleton::new("counter", &node, |_term| async { Ok(Counter(0)) });
+        let counter = Singleton::with_handoff("counter", &node, |start| async {
+            Ok(Counter(start.into_state().unwrap_or(0)))
+        });
         let terminal = terminal::child(&node, counter.handle().into());
         let tree = Supervisor::one_for_one("chat")
             .child(Child::actor("room", |_init| async { Ok(Room) }))

@@ -182,6 +182,7 @@ fn rolling_restart_under_load_fails_no_call_and_loses_no_line() {
             node.wait_for(&farewell, leaving.count(&farewell));
             assert_eq!(node.count("failed to send"), 0);
             assert_eq!(node.count(&line), sent, "a line was shown twice");
+            assert!(node.count("#1 <") <= 1, "the count has begun again");
         }
         nodes.insert(restarted, returned);
     }

@@ -7,7 +7,8 @@ mod terminal;
 use std::{cmp::Ordering, process::ExitCode, time::Duration};
 
 use treewarden::cluster::{Node, topic::ClusterTopic};
-use treewarden::{keyed::Keyed, prelude::*, supervisor};
+use treewarden::keyed::{Handoff, Keyed, Start};
+use treewarden::{prelude::*, supervisor};
 
 /// A room has a secret number from 1 to 100, and stops when a player has found it.
 struct Room {
@@ -36,11 +37,21 @@ impl Room {
     }
 }
 
+/// The game continues when the room moves to another node.
+impl Handoff for Room {
+    type State = (u8, u32);
+
+    fn hand_off(self) -> (u8, u32) {
+        (self.secret, self.guesses)
+    }
+}
+
 impl Room {
-    fn open(name: String, node: &Node) -> Result<Self, Failure> {
+    fn open(name: String, start: Start<(u8, u32)>, node: &Node) -> Result<Self, Failure> {
+        let (secret, guesses) = start.into_state().unwrap_or((terminal::random_number(), 0));
         Ok(Self {
-            secret: terminal::random_number(),
-            guesses: 0,
+            secret,
+            guesses,
             node: node.id().name.to_string(),
             news: node.topic("news")?,
             name,
@@ -51,8 +62,8 @@ impl Room {
 async fn start() -> Result<Tree, Failure> {
     let node = Node::from_env(&System::new("game")).await?;
     let here = node.clone();
-    let open = move |name| std::future::ready(Room::open(name, &here));
-    let rooms = Keyed::new("room", &node, open).idle_timeout(Duration::from_secs(600));
+    let open = move |name, start| std::future::ready(Room::open(name, start, &here));
+    let rooms = Keyed::with_handoff("room", &node, open).idle_timeout(Duration::from_secs(600));
     let terminal = terminal::child(&node, rooms.handle());
     let tree = Supervisor::one_for_one("game").child(rooms).child(terminal);
     Ok(tree.start(node.system()).await?)

@@ -1,5 +1,6 @@
 //! The game as real processes: its launcher, a kill, and identical nodes in a rolling restart.
 
+use std::cell::Cell;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -85,7 +86,12 @@ fn rooms_take_at_most_12_lines_of_set_up() {
     let lines = include_str!("../src/main.rs").lines();
     let start = lines.skip_while(|line| !line.starts_with("async fn start"));
     let start: Vec<_> = start.take_while(|line| !line.is_empty()).collect();
-    for part in ["Node::from_env", "Keyed::new", ".child(rooms)", ".start("] {
+    for part in [
+        "Node::from_env",
+        "Keyed::with_handoff",
+        ".child(rooms)",
+        ".start(",
+    ] {
         assert!(start.iter().any(|line| line.contains(part)), "{part}");
     }
     assert!(start.len() <= 12, "{} lines: {start:#?}", start.len());
@@ -97,7 +103,6 @@ fn one_command_starts_a_game_whose_rooms_outlive_a_node() {
     let mut game = Process::start(dir.path(), &[]);
     game.wait_for("all 3 nodes are ready", 1);
 
-    // A room can move while the nodes share out the keys, and then has a new number.
     let all_numbers: String = (1..=100).map(|it| format!("lobby {it}\n")).collect();
     until_blocking("the news on all nodes", || {
         let answered = game.count("lobby on");
@@ -143,6 +148,7 @@ fn identical_nodes_fail_no_guess_in_a_rolling_restart() {
         Process::start(dir.path(), &variables)
     };
     let mut nodes: Vec<Process> = (0..3).map(start).collect();
+    let rounds = Cell::new(0);
 
     for restarted in 0..3 {
         let mut leaving = nodes.remove(restarted);
@@ -152,6 +158,10 @@ fn identical_nodes_fail_no_guess_in_a_rolling_restart() {
             let expected = ended() + ROOMS;
             player.type_in(&guesses(ROOMS));
             until_blocking("the guesses to end", || ended() == expected);
+
+            // Each room has kept its count.
+            rounds.set(rounds.get() + 1);
+            assert_eq!(player.count(&format!("guess {}:", rounds.get())), ROOMS);
         };
         let play_until_served = || {
             let here = format!(" on n{restarted}, ");
