@@ -6,7 +6,7 @@
 //! **Maturity: beta.** It is complete, but still being hardened.
 //!
 //! This is a building block, which [`treewarden::app`][app-guide] sets up for its durable entities.
-//! Use it directly for entities without stored state, or for another lease provider.
+//! Use it directly for another lease provider. `Keyed` runs actors without stored state.
 //!
 //! [app-guide]: https://github.com/treewarden/treewarden/blob/main/docs/concepts/app.md
 //!
