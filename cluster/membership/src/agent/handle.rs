@@ -336,6 +336,12 @@ impl AgentHandle {
         self.contact_left(within).await.is_some()
     }
 
+    /// See [`Machine::has_lost_contact`].
+    #[doc(hidden)]
+    pub fn has_lost_contact(&self) -> bool {
+        lock(&self.view).has_lost_contact
+    }
+
     /// See [`Machine::has_quorum_of_seeds`].
     #[doc(hidden)]
     pub fn has_quorum_of_seeds(&self) -> bool {

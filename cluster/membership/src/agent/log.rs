@@ -42,7 +42,7 @@ pub(super) fn log(event: &Event) {
         ),
         Event::SelfDown { reason, decider } => tracing::warn!(
             ?reason, %decider,
-            "this node is down: the cluster continues without it"
+            "this node is down: it is no longer a member"
         ),
         Event::Rejoined { id } => {
             tracing::info!(node = %id, "this node has rejoined under a new boot")

@@ -45,6 +45,7 @@ pub(super) struct View {
     /// Whether this boot has known another member, even one that is forgotten by now.
     pub(super) has_met_a_member: bool,
     pub(super) has_quorum_of_seeds: bool,
+    pub(super) has_lost_contact: bool,
     members: BTreeMap<NodeName, MemberInfo>,
     /// An index of `members` by boot, for readers that need only the oldest members.
     by_age: BTreeSet<(BootUid, NodeName)>,
@@ -62,6 +63,7 @@ impl View {
             stats: AgentStats::default(),
             epoch_seen: machine.epoch_seen(),
             has_met_a_member: false,
+            has_lost_contact: false,
             has_quorum_of_seeds: machine.has_quorum_of_seeds(),
             members: BTreeMap::new(),
             by_age: BTreeSet::new(),
@@ -71,6 +73,7 @@ impl View {
     /// Copies the values that change without an event.
     pub(super) fn update(&mut self, machine: &Machine, stats: AgentStats) {
         self.stats = stats;
+        self.has_lost_contact = machine.has_lost_contact();
         self.has_quorum_of_seeds = machine.has_quorum_of_seeds();
         let is_listed = lists_candidacies(machine);
         self.lists_candidacies

@@ -54,7 +54,8 @@ pub(super) struct Seed {
     pub(super) member: Option<NodeId>,
     /// When the most recent ping that a member has answered from this address was sent.
     pub(super) answered_at: Option<Duration>,
-    /// When this address was last known to have no process, or only one that is leaving.
+    /// When this address was last known to have no process, or only one that is leaving. That stays
+    /// true of that time when a process starts, which has not responded yet.
     vacant_at: Option<Duration>,
 }
 
@@ -161,6 +162,10 @@ impl SeedList {
             && seed.member.as_ref() != Some(&member.id)
             && (member.state().is_reachable() || seed.row(table).is_none())
         {
+            // A new pod can be silent until its process runs, and then needs time to respond.
+            if seed.is_changing && seed.unexpected_since(table).is_some() {
+                seed.vacant_at = seed.vacant_at.max(Some(member.known_since.into()));
+            }
             seed.member = Some(member.id.clone());
         }
     }
@@ -171,8 +176,11 @@ impl SeedList {
         }
     }
 
-    pub(super) fn note_vacant(&mut self, addr: SocketAddr, asked_at: Duration) {
-        if let Some(seed) = self.seeds.get_mut(&addr) {
+    /// Records a refusal, unless a member is expected at that address.
+    pub(super) fn note_vacant(&mut self, addr: SocketAddr, asked_at: Duration, table: &Table) {
+        if let Some(seed) = self.seeds.get_mut(&addr)
+            && seed.unexpected_since(table).is_some()
+        {
             seed.vacant_at = seed.vacant_at.max(Some(asked_at));
         }
     }
@@ -236,7 +244,8 @@ impl SeedList {
         for seed in self.seeds.values() {
             let is_here = seed.is_own || is_here(seed);
             let unexpected_since = seed.unexpected_since(table);
-            let is_vacant = unexpected_since.is_some() && seed.vacant_at >= Some(since);
+            let may_be_vacant = unexpected_since.is_some() || seed.is_live(table);
+            let is_vacant = may_be_vacant && seed.vacant_at >= Some(since);
             let may_be_outdated =
                 seed.is_changing && unexpected_since.is_some_and(|at| at + name_lag > now);
             is_complete &= is_here;
@@ -245,7 +254,7 @@ impl SeedList {
             let is_new = if is_here {
                 seed.listed_at + counts_after > now
             } else {
-                self.is_established && seed.member.is_none() && is_vacant
+                self.is_established && seed.answered_at.is_none() && is_vacant
             };
             if !(seed.is_changing && is_new) {
                 voters += 1;

@@ -278,9 +278,7 @@ fn occurrence(event: &Event) -> Option<SystemEvent> {
             let (label, severity) = label_and_severity(reason);
             let text = match reason {
                 DownReason::Left => "this node has left".into(),
-                _ => format!(
-                    "this node was declared down by {decider}; the cluster continues without it"
-                ),
+                _ => format!("this node was declared down by {decider}"),
             };
             node(keys::event::SELF_DOWN, text)
                 .severity(severity)

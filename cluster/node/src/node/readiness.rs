@@ -300,9 +300,12 @@ impl Inner {
         let names = Vec::from_iter(verdict.broken.iter().map(|name| name.as_str())).join(", ");
         let remedy = "check the certificates, and that TCP reaches the nodes' ports";
         let mut problems = Vec::from_iter(self.relayed());
+        let reason = "this node runs no singletons, keys or kept items";
         if !self.agent.has_quorum_of_seeds() {
-            let reason = "this node runs no singletons, keys or kept items";
             problems.push(HealthProblem::degraded("membership", reason).with_detail(needs_seeds));
+        } else if self.agent.has_lost_contact() && !readiness.is_judged_by_owner {
+            let detail = "it reaches no majority of its members and its seeds; check the network";
+            problems.push(HealthProblem::degraded("membership", reason).with_detail(detail));
         }
         if verdict.is_cut_off {
             let reason = "this node has no links to most members";

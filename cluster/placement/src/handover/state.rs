@@ -67,7 +67,8 @@ impl<S> Start<S> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin<S> {
     /// There was no actor since the cluster has started, or the last one has stopped itself, was idle
-    /// or was recycled.
+    /// or was recycled. If the cluster has lost its majority, a node that started after that loss
+    /// counts as the start of the cluster.
     New,
     /// The actor has moved here. A start that fails is retried with the same state.
     HandedOver(S),

@@ -103,7 +103,7 @@ fn check_buckets(settings: &Settings, failed_checks: &mut [u32; BUCKETS]) -> Opt
         let hosts = Vec::from_iter(hosts).join(" and ");
         causes.push(format!(
             "{unreachable} of {BUCKETS} are on {hosts}, and move when that unreachable host is \
-             declared down; with two nodes, that needs `of_two` or an operator"
+             declared down; that needs a majority, or with two nodes `of_two` or an operator"
         ));
     }
     if vacant > 0 {

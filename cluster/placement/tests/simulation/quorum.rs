@@ -292,6 +292,42 @@ fn restarted_seeds_join_the_nodes_that_have_kept_the_work() {
 }
 
 #[test]
+fn last_node_keeps_its_contact_while_the_other_seeds_return() {
+    for_seeds(4, |seed| {
+        let mut service = Service::start(seed, 3, Seeds::First(3));
+        service.stop_nodes(&[0, 1]);
+        service.until_serving();
+
+        // A seed is known for a moment before it has responded, which a holder's check can hit.
+        let agent = service.cluster.program(2).node.agent().clone();
+        let contact = service.config.contact;
+        let watching = service.cluster.spawn(2, async move {
+            for _ in 0..1000 {
+                if !agent.is_in_touch(contact).await {
+                    return false;
+                }
+                sleep(3 * MILLISECOND).await;
+            }
+            true
+        });
+        let pause = service.cluster.random.duration_below(SECOND);
+        service.cluster.run_for(pause);
+        service.start_nodes(&[0, 1]);
+        assert!(service.cluster.join(watching));
+    });
+}
+
+#[test]
+fn isolated_host_reports_the_loss_of_its_work_at_once() {
+    let mut service = Service::start(0, 3, Seeds::First(3));
+    service.cluster.partition(&[0]);
+    service.cluster.run_for(2200 * MILLISECOND);
+    let problems = service.cluster.problems(0, "membership");
+    assert!(problems[0].contains("reaches no majority"), "{problems:?}");
+    assert_eq!(service.cluster.problems(1, "membership"), [""; 0]);
+}
+
+#[test]
 fn shrunk_cluster_yields_when_its_stopped_seeds_are_out_of_reach() {
     let mut service = Service::start(0, 5, Seeds::First(3));
     service.stop_nodes(&[0, 1, 2]);

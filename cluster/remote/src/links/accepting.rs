@@ -272,7 +272,7 @@ async fn serve(shared: &Arc<Shared>, greeted: Greeted, caller: Caller, local: &L
 
     // This lets a newer link from the same caller start to read.
     drop(at_work);
-    note_end(&shared, &caller.id, &why);
+    note_end(shared, &caller.id, &why);
     tracing::debug!(node = %caller.id, %why, "an accepted link ended");
 
     // A newer link may have taken the entry in the meantime.

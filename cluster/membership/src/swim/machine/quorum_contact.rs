@@ -315,7 +315,7 @@ impl Machine {
 
         // A process that is leaving founds no cluster, and keeps any other from its address.
         if received.packet.header.phase == Phase::Leaving {
-            self.seeds.note_vacant(from, asked_at);
+            self.seeds.note_vacant(from, asked_at, &self.table);
         }
 
         // The ballot may have been carried without the voter's knowledge.

@@ -41,9 +41,18 @@ pub(super) struct RollCall {
     /// The members that have not been pinged yet, with the next ones at the end.
     waiting: Vec<RowIndex>,
     batch_size: usize,
+    /// Whether this member has been in contact since the renewal began, and whether it still is.
+    had_contact: bool,
+    has_contact: bool,
 }
 
 impl Machine {
+    /// Returns whether work has needed contact with a quorum, and has lost it.
+    pub fn has_lost_contact(&self) -> bool {
+        let is_active = self.timers.get(Timer::RollCall).is_some();
+        is_active && self.roll_call.had_contact && !self.roll_call.has_contact
+    }
+
     /// Renews the responses for the next period of `within`.
     pub(super) fn keep_responses_fresh(&mut self, within: Duration) {
         // All callers share the roll calls, so their number does not multiply the pings. The
@@ -53,6 +62,7 @@ impl Machine {
             return;
         }
 
+        self.roll_call.had_contact &= is_active;
         self.roll_call.until = self.now.saturating_add(within);
         if !is_active || within < self.roll_call.within {
             self.roll_call.within = within;
@@ -69,6 +79,9 @@ impl Machine {
         }
 
         let age = self.contact_at(within).map_or(within, |at| self.now - at);
+        self.roll_call.has_contact = age < within;
+        self.roll_call.had_contact |= self.roll_call.has_contact;
+
         let renewal_age = self.renewal_age(within);
         if age < renewal_age {
             self.roll_call.waiting.clear();

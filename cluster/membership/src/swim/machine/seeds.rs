@@ -44,7 +44,8 @@ impl Machine {
     /// Reports that the host of a seed has refused a connection, which was attempted `age` ago.
     pub fn handle_vacant(&mut self, now: Duration, addr: SocketAddr, age: Duration) {
         self.observe(now);
-        self.seeds.note_vacant(addr, self.now.saturating_sub(age));
+        self.seeds
+            .note_vacant(addr, self.now.saturating_sub(age), &self.table);
         if self.seed_watch.missing_since.is_some() {
             self.review_seeds();
         }
