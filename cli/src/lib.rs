@@ -4,7 +4,7 @@
 //! [`run`] executes a whole command line. Each module implements the subcommand of the same name.
 //! The feature `s3` lets `backup` and `restore` read backups in object storage.
 //!
-#![doc = include_str!("commands.md")]
+#![doc = include_str!("../docs/commands.md")]
 #![forbid(unsafe_code)]
 
 mod act;

@@ -41,9 +41,9 @@
 //!
 #![doc = include_str!("http/api.md")]
 //!
-#![doc = include_str!("troubleshooting.md")]
+#![doc = include_str!("../docs/troubleshooting.md")]
 //!
-#![doc = include_str!("platforms.md")]
+#![doc = include_str!("../docs/platforms.md")]
 #![forbid(unsafe_code)]
 #![cfg_attr(docsrs, feature(doc_cfg))]
 
