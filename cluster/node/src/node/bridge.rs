@@ -35,6 +35,9 @@ pub(super) struct Members {
     pub(super) agent: AgentHandle,
     pub(super) local_addr: SocketAddr,
     pub(super) closes_unused_links: bool,
+    /// False under an advisory policy. Leases then decide who serves, so an early suspicion speeds
+    /// up no failover, and would only move work away from a node whose links are reset.
+    pub(super) checks_broken_links: bool,
     pub(super) admission: Option<Arc<dyn Admission>>,
 }
 
@@ -70,6 +73,10 @@ impl Directory for Members {
     }
 
     fn note_broken_link(&self, node: &NodeId) {
+        if !self.checks_broken_links {
+            return;
+        }
+
         let agent = self.agent.clone();
         let node = node.clone();
         task::detach(async move {

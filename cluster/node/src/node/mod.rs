@@ -236,6 +236,7 @@ impl Node {
         let gate = config.gate.clone();
         let consensus = config.consensus.clone().map(consensus::Kept::new);
         let agent_config = config.into_agent(key, keyring.clone(), metadata);
+        let checks_broken_links = !agent_config.policy.is_advisory();
 
         // The links own the TCP listener, and pass the gossip streams on to the agent.
         let (stream_sender, gossip_streams) = mpsc::channel(CONVERSATIONS_WAITING_MAX);
@@ -257,6 +258,7 @@ impl Node {
             agent: agent.clone(),
             local_addr,
             closes_unused_links,
+            checks_broken_links,
             admission,
         });
         let credentials = match &security {
