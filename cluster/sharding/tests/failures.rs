@@ -8,7 +8,7 @@ use treewarden_cluster::transport::{Direction, Impairment};
 use treewarden_sharding::Sharding;
 use treewarden_supervisor::Supervisor;
 
-use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, healthy, problem, soon, until};
+use crate::lab::{CounterMsg, Lab, Part, SAFETY_NET, healthy, soon, until};
 
 /// Asks until the entity replies, and returns the name of its node.
 async fn owner(from: &Part, key: u64) -> String {
@@ -109,15 +109,11 @@ async fn keys_stay_available_while_a_link_between_two_nodes_is_broken() {
 
     a.gate.cut(b.node.local_addr());
     b.gate.cut(a.node.local_addr());
-    assert!(
-        !problem(&a.node, "cannot reach: 1: b")
-            .await
-            .blocks_readiness
-    );
+
+    // The third node relays between the two, so both keep their keys.
     for from in [&a, &b, &c] {
-        from.sees(&["c"]).await;
-        for key in keys {
-            assert_eq!(owner(from, key).await, "c");
+        for (key, expected) in keys.into_iter().zip(["a", "b"]) {
+            assert_eq!(owner(from, key).await, expected);
         }
     }
 
