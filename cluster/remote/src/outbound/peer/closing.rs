@@ -24,7 +24,7 @@ const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(1);
 const CHECK_INTERVAL_MAX: Duration = Duration::from_millis(32);
 
 impl Peer {
-    /// Waits for confirmations. It polls, so that the path of a message has nobody to wake.
+    /// Waits for confirmations. It polls, so that sending a message never has to wake a waiter.
     pub(super) async fn until(&self, mut is_done: impl FnMut(&mut State) -> bool) {
         let mut interval = CHECK_INTERVAL_MIN;
         while !is_done(&mut self.locked()) {
