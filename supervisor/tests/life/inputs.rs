@@ -27,7 +27,7 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ),
     ("cancellation_token", "`spawned_with_token` calls it"),
     ("memory", "the machine treats it like `messages`"),
-    ("id path root_path key", "they only return a field"),
+    ("id path root_path key spec", "they only return a field"),
     (
         "without_default_drain always_drain",
         "they only choose when `drain` applies; see `tests/defaults.rs`",
