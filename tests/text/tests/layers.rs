@@ -205,7 +205,7 @@ fn imports(sources: &Sources) -> BTreeMap<&Path, BTreeSet<&Path>> {
 }
 
 fn upward_imports(sources: &Sources) -> Vec<String> {
-    let layers = layer_table("docs/internals/architecture.md", "app").concat();
+    let layers = layer_table("app/ARCHITECTURE.md", "Modules").concat();
     let rank = |module: &Path| {
         layers
             .iter()

@@ -212,14 +212,10 @@ fn every_page_is_in_the_table_of_contents() {
 fn the_map_has_every_module_of_every_crate() {
     let mut wrong = Vec::new();
     for folder in crates() {
-        // The modules of `app` are its layers, which the book lists.
-        let (page, heading) = match folder.as_str() {
-            "app" => ("docs/internals/architecture.md".into(), "\n## app\n"),
-            _ => (format!("{folder}/ARCHITECTURE.md"), "\n## Modules\n"),
-        };
+        let page = format!("{folder}/ARCHITECTURE.md");
         let map = read(root().join(&page));
-        let Some((_, section)) = map.split_once(heading) else {
-            wrong.push(format!("{page}: there is no section `{}`", heading.trim()));
+        let Some((_, section)) = map.split_once("\n## Modules\n") else {
+            wrong.push(format!("{page}: there is no section `## Modules`"));
             continue;
         };
         let section = section.split("\n## ").next().unwrap();

@@ -108,8 +108,15 @@ impl NodeConfig {
     /// | `TREEWARDEN__CLUSTER_LISTEN` | the interface to the seeds, and the advertised port or else theirs | the `IP:PORT` or `:PORT` to listen on |
     /// | `TREEWARDEN__CLUSTER_ADVERTISE` | the listening address | the `IP` or `IP:PORT` at which other nodes reach this one |
     ///
-    /// A warning names each other variable that starts with `TREEWARDEN__`, so install the logger
-    /// first.
+    /// If no seed resolves yet, the node listens on the address of its machine's host name. If that
+    /// address is on loopback, the start fails, so that a process manager tries again. Behind a
+    /// mapping to another port, set both the advertised and the listening address.
+    ///
+    /// A node with another secret joins nothing. Its log names the secret as the cause if the other
+    /// nodes have it among their seeds, and otherwise as one reason why its seeds are silent.
+    ///
+    /// A warning names each other variable that starts with `TREEWARDEN__`, and suggests the
+    /// nearest one, so install the logger first.
     ///
     /// # Errors
     ///

@@ -53,6 +53,13 @@ impl NodeConfig {
     /// set. The files named by `key_file` and `certs` are read immediately. A pipe is read only
     /// once, so a node cannot reload a configuration that came from one.
     ///
+    /// The file is encoded in UTF-8 or UTF-16. A number of bytes can also be a string such as
+    /// `"64MiB"`, and a boolean can be `"yes"` or `"no"`.
+    ///
+    /// Each voter and each role has its own quotes, as in `["a", "b", "c"]`. `["a,b,c"]` and `" b"`
+    /// are refused. `partition.role` is one role, so `"a,b"`, `" a"` and `""` are taken literally
+    /// there, and cause a warning.
+    ///
     /// # Errors
     ///
     /// Returns the first problem, with the file, the field and its allowed values.
