@@ -57,6 +57,7 @@
 //! | Balance load over nodes | [`join`](groups::ClusterGroups::join), [`router`](groups::ClusterGroups::router) |
 //! | Run one actor for each key | `treewarden::keyed::Keyed` |
 //! | Publish to subscribers on all nodes | [`Node::topic`] |
+//! | List who is in a topic | [`Node::presence`] |
 //! | List or watch names and groups | [`snapshot`](groups::ClusterGroups::snapshot), [`watch`](groups::ClusterGroups::watch) |
 //! | Run an actor on one node at a time | `treewarden::singleton::Singleton` |
 //! | Notice failed actors and nodes | [`ActorHandle::monitor`], [`Node::events`] |
@@ -69,6 +70,7 @@
 //! | [`groups`] | Cluster-wide names, groups and routers |
 //! | [`singleton`] | Work that runs on one member at a time, with failover |
 //! | [`topic`] | Publish and subscribe across nodes |
+//! | [`presence`] | The actors that are present in a topic |
 //! | [`agent`], [`datagram`], [`membership`], [`partition`] | Membership, from `treewarden-membership` |
 //! | [`remote`], [`transport`] | Remote references and their transports, from `treewarden-remote` |
 //!
@@ -88,6 +90,7 @@ pub mod groups;
 #[doc(hidden)]
 pub mod internal;
 pub mod node;
+pub mod presence;
 mod server;
 pub mod singleton;
 pub mod topic;

@@ -18,6 +18,9 @@ pub(crate) const ENTRIES_CEILING: usize = 1_000_000;
 /// The maximum length of a group name or a cluster-wide name, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 200;
 
+/// The maximum length of a membership's note, in bytes. An entry then fits into every link's limit.
+pub(super) const NOTE_BYTES_MAX: usize = 3000;
+
 /// The claim time of a name of a running singleton. It precedes every reading of a clock, so the
 /// claim wins on nodes of all releases.
 pub(super) const CLAIMED_BY_SINGLETON: u64 = 0;
@@ -101,7 +104,8 @@ pub(crate) enum Key {
 pub(crate) struct Entry {
     /// The version of its node's entries at which this entry was set.
     pub(crate) sequence: u64,
-    /// For a name, the actor that holds it.
+    /// For a name, the target of the actor that holds it. For a membership, its *note*: a text that
+    /// the directory does not interpret, such as the value of a presence.
     pub(crate) target: String,
     /// For a name, the time of the claim in milliseconds on the claiming node's wall clock. The
     /// oldest claim wins.

@@ -15,16 +15,17 @@ use treewarden_base::task;
 use treewarden_runtime::{ActorRef, System, plumbing::Intake};
 
 use super::{
-    calls::{hints::Hints, named::RECEPTION_PREFIX},
+    calls::hints::Hints,
     drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks, Targets},
     reference::ClusterRef,
     replica::Replica,
-    subscription::{Changes, Subscribers},
+    subscription::{Changes, Subscribers, is_bookkeeping},
     watch::{Subject, Watches},
 };
 use crate::membership::{BootUid, NodeId};
+use crate::presence::Roster;
 use crate::remote::{LinkCounters, LinksShared, RemoteMessage};
 use treewarden_base::{clock::wall_clock, sync::MutexExt};
 
@@ -45,8 +46,9 @@ pub(crate) struct Directory {
     pub(super) counters: Arc<LinkCounters>,
 }
 
-pub(super) struct State {
-    pub(super) replica: Replica,
+pub(crate) struct State {
+    pub(crate) replica: Replica,
+    pub(crate) roster: Roster,
     /// The local actors that are exposed or have had entries, by target.
     locals: HashMap<String, Local>,
     /// The number of leaves and shutdowns that have [announced](drain::Leaving) this node's stop.
@@ -138,6 +140,7 @@ impl Directory {
         Arc::new(Self {
             state: Mutex::new(State {
                 replica,
+                roster: Roster::new(),
                 locals: HashMap::new(),
                 leaves: 0,
                 singleton_trees: Vec::new(),
@@ -159,7 +162,7 @@ impl Directory {
     }
 
     /// Runs `act` on the locked state, and then publishes the resulting changes.
-    pub(super) fn with<R>(&self, act: impl FnOnce(&mut State) -> R) -> R {
+    pub(crate) fn with<R>(&self, act: impl FnOnce(&mut State) -> R) -> R {
         let mut state = self.locked();
         let result = act(&mut state);
         // Changes are published under the lock to preserve their order. Sending never waits.
@@ -173,29 +176,39 @@ impl Directory {
 
             let entries = state.replica.entry_count();
             state.subscribers.publish(&changes, entries);
+
+            let State {
+                replica, roster, ..
+            } = &mut *state;
+            roster.observe(replica, &changes);
         }
+        result
+    }
+
+    /// Like [`with`](Self::with), for a change of this node's entries, which it then has sent.
+    pub(crate) fn change<R>(&self, act: impl FnOnce(&mut State) -> R) -> R {
+        let result = self.with(act);
+        self.wake.notify_one();
         result
     }
 
     /// Returns all groups, each with the node name of each of its actors.
     pub(crate) fn nodes_of_groups(&self) -> BTreeMap<String, Vec<String>> {
         let mut groups = self.locked().replica.nodes_of_groups();
-        groups.retain(|group, _| group != STOPPED && !group.starts_with(RECEPTION_PREFIX));
+        groups.retain(|group, _| !is_bookkeeping(group));
         groups
     }
 
     pub(super) fn set_stopped(&self, target: &str, is_stopped: bool) {
-        self.with(|state| state.set_stopped(target, is_stopped));
-        self.wake.notify_one();
+        self.change(|state| state.set_stopped(target, is_stopped));
     }
 
     /// Changes the number of leaves in progress. This node is announced as stopped while it has any.
     pub(super) fn change_leaves(&self, change: impl FnOnce(&mut usize)) {
-        self.with(|state| {
+        self.change(|state| {
             change(&mut state.leaves);
             state.set_stopped(WHOLE_NODE, state.leaves > 0);
         });
-        self.wake.notify_one();
     }
 
     /// Publishes whether a local actor is stopped, and returns what is known about it.
@@ -210,12 +223,11 @@ impl Directory {
 
     /// Removes all entries of a local actor that is gone.
     pub(super) fn forget(&self, target: &str) {
-        let forgotten = self.with(|state| {
+        let forgotten = self.change(|state| {
             state.replica.withdraw(target);
             state.locals.remove(target)
         });
         drop(forgotten);
-        self.wake.notify_one();
     }
 
     pub(super) fn local_actors(&self) -> Vec<Arc<dyn LocalActor>> {
@@ -230,6 +242,7 @@ impl Directory {
     /// Ends all subscriptions, because the node has stopped.
     pub(super) fn close(&self) {
         self.locked().subscribers.close();
+        self.locked().roster.close();
         self.watches.close();
     }
 
@@ -287,6 +300,10 @@ pub struct ClusterGroups {
 impl ClusterGroups {
     pub(crate) fn new(directory: Arc<Directory>) -> Self {
         Self { directory }
+    }
+
+    pub(crate) fn directory(&self) -> &Arc<Directory> {
+        &self.directory
     }
 
     /// Adds a local actor to a group, and exposes it to other nodes. Joining twice has no further
@@ -517,7 +534,7 @@ impl ClusterGroups {
     }
 
     /// Returns the name under which a local actor with entries is exposed.
-    pub(super) fn target_of<M: Send + 'static>(&self, actor: &ActorRef<M>) -> String {
+    pub(crate) fn target_of<M: Send + 'static>(&self, actor: &ActorRef<M>) -> String {
         self.directory.targets.of(actor)
     }
 
@@ -628,9 +645,7 @@ impl ClusterGroups {
     }
 
     fn take_back(&self, act: impl FnOnce(&mut Replica) -> bool) -> bool {
-        let was_there = self.directory.with(|state| act(&mut state.replica));
-        self.directory.wake.notify_one();
-        was_there
+        self.directory.change(|state| act(&mut state.replica))
     }
 
     /// Records that an actor is exposed as `name`, and follows it until it is gone.

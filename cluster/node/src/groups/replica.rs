@@ -125,6 +125,16 @@ impl Replica {
     // This node's own entries.
 
     pub(crate) fn join(&mut self, group: &str, target: &str) -> Result<(), GroupError> {
+        self.join_with_note(group, target, String::new())
+    }
+
+    /// Adds a membership. One that exists keeps its note.
+    pub(crate) fn join_with_note(
+        &mut self,
+        group: &str,
+        target: &str,
+        note: String,
+    ) -> Result<(), GroupError> {
         check_topic(group)?;
         let key = Key::Group {
             group: group.to_owned(),
@@ -137,7 +147,7 @@ impl Replica {
                 _ => self.entries_max,
             })?;
             self.hold(target, &key);
-            self.mine.set(key, String::new(), 0);
+            self.mine.set(key, note, 0);
             self.changes.push_back(Change::Joined {
                 group: group.to_owned(),
                 member: self.at(target),
@@ -268,6 +278,28 @@ impl Replica {
         }
         all.sort_by(|one, other| one.address.cmp(&other.address));
         all
+    }
+
+    /// Returns the members of a group that are on one node.
+    pub(crate) fn members_on(&self, group: &str, node: &NodeId) -> Vec<Address> {
+        let entries = self.entries_of(node).into_iter();
+        let on_node = |target: &str| Address {
+            node: node.clone(),
+            target: target.to_owned(),
+        };
+        entries
+            .flat_map(|entries| entries.targets(group))
+            .map(on_node)
+            .collect()
+    }
+
+    /// Returns the note of a membership.
+    pub(crate) fn note(&self, group: &str, member: &Address) -> Option<&str> {
+        let key = Key::Group {
+            group: group.to_owned(),
+            target: member.target.clone(),
+        };
+        Some(&self.entries_of(&member.node)?.entry(&key)?.target)
     }
 
     /// Returns the holder of each name.
@@ -420,7 +452,7 @@ impl Replica {
         differs
     }
 
-    pub(super) fn is_reachable(&self, node: &NodeId) -> bool {
+    pub(crate) fn is_reachable(&self, node: &NodeId) -> bool {
         let standing = self.members.get(node);
         standing.is_some_and(|standing| standing.is_reachable)
     }

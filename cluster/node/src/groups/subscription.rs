@@ -12,6 +12,7 @@ use tokio::sync::Notify;
 use treewarden_base::sync::MutexExt;
 
 use super::{calls::named::RECEPTION_PREFIX, change::Change, drain::STOPPED};
+use crate::presence;
 
 /// The number of unread changes that a subscriber may have even if the directory is empty.
 const UNREAD_MIN: usize = 1024;
@@ -67,7 +68,7 @@ impl Subscribers {
                 return false;
             };
             let mut queue = inbox.queue.locked();
-            let public = changes.iter().filter(|change| !announces_a_stop(change));
+            let public = changes.iter().filter(|change| is_public(change));
             queue.unread.extend(public.cloned());
 
             let excess = queue.unread.len().saturating_sub(unread_max);
@@ -94,11 +95,18 @@ impl Drop for Subscribers {
     }
 }
 
-fn announces_a_stop(change: &Change) -> bool {
+fn is_public(change: &Change) -> bool {
     let (Change::Joined { group, .. } | Change::Left { group, .. }) = change else {
-        return false;
+        return true;
     };
-    group == STOPPED || group.starts_with(RECEPTION_PREFIX)
+    !is_bookkeeping(group)
+}
+
+/// Returns whether a group is hidden from subscribers and from the lists for operators.
+pub(super) fn is_bookkeeping(group: &str) -> bool {
+    group == STOPPED
+        || group.starts_with(RECEPTION_PREFIX)
+        || group.starts_with(presence::GROUP_PREFIX)
 }
 
 /// A subscription to changes of names and groups. Drop it to unsubscribe.

@@ -15,7 +15,7 @@ use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 
-use super::entry::{ENTRIES_CEILING, Entry, Key, TOPIC_BYTES_MAX};
+use super::entry::{ENTRIES_CEILING, Entry, Key, NOTE_BYTES_MAX, TOPIC_BYTES_MAX};
 use crate::membership::NodeId;
 use crate::remote::TARGET_BYTES_MAX;
 
@@ -421,13 +421,15 @@ impl VersionedEntries {
     }
 }
 
-/// Returns whether the key and the holder are within the length limits.
-fn is_bounded(key: &Key, holder: &str) -> bool {
-    let (topic, target) = match key {
-        Key::Group { group, target } => (group, target.as_str()),
-        Key::Name { name } => (name, holder),
+/// Returns whether the key and the text of its entry are within the length limits.
+fn is_bounded(key: &Key, text: &str) -> bool {
+    let (topic, target, note) = match key {
+        Key::Group { group, target } => (group, target.as_str(), text),
+        Key::Name { name } => (name, text, ""),
     };
-    topic.len() <= TOPIC_BYTES_MAX && target.len() <= TARGET_BYTES_MAX
+    topic.len() <= TOPIC_BYTES_MAX
+        && target.len() <= TARGET_BYTES_MAX
+        && note.len() <= NOTE_BYTES_MAX
 }
 
 #[cfg(test)]
@@ -535,6 +537,7 @@ mod tests {
         };
         refused(&|delta| delta.set[0].0 = too_long.clone());
         refused(&|delta| delta.removed.push((1, too_long.clone())));
+        refused(&|delta| delta.set[0].1.target = "n".repeat(NOTE_BYTES_MAX + 1));
         // These sequence numbers exceed the delta's version.
         refused(&|delta| delta.set[0].1.sequence = 2);
         refused(&|delta| delta.removed.push((2, key(2))));

@@ -51,6 +51,7 @@ mod needless_waits;
 #[allow(dead_code, reason = "these tests use only some of its faults")]
 #[path = "../../../../app/src/testkit/simulation/network.rs"]
 mod network;
+mod presence;
 mod process;
 mod program;
 mod quorum;

@@ -8,7 +8,8 @@
 //! | `callers` | The routes, and the random calls | A variant of `Route` |
 //! | `faults` | What happens to the cluster in the meantime | A row of `FAULTS` |
 //! | `keys`, `topics` | The actors of a `Keyed` and the subscribers of a topic, with their own rules | |
-//! | `scaling` | Runs of those two, from one node to five and back, with pauses and partitions | |
+//! | `presence` | The members of a few topics, with their own rules | |
+//! | `scaling` | Runs of those three, from one node to five and back, with pauses and partitions | |
 //! | `states` | Deploys without a crash, which must lose no tell and no state | |
 
 mod actors;
@@ -16,6 +17,7 @@ mod book;
 mod callers;
 mod faults;
 mod keys;
+mod presence;
 mod scaling;
 mod states;
 mod topics;

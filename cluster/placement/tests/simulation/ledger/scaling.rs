@@ -10,6 +10,7 @@ use super::actors::{Call, Handling};
 use super::book::{End, Severity};
 use super::callers::Route;
 use super::keys::{self, Holders, KEYS, ROOMS};
+use super::presence::{Lobby, TOPICS};
 use super::topics::Newsroom;
 use super::{Plan, Run};
 use crate::simulation::cluster::{Cluster, SECOND, Stop};
@@ -19,6 +20,8 @@ const MACHINES: usize = 5;
 struct Scaling {
     run: Run,
     holders: Arc<Holders>,
+    /// The presence of each process that has run, with its machine.
+    lobbies: Vec<(usize, Arc<Lobby>)>,
     newsroom: Arc<Newsroom>,
 }
 
@@ -31,6 +34,7 @@ impl Scaling {
         Self {
             run: Run::with_plan(seed, plan),
             holders: Arc::default(),
+            lobbies: Vec::new(),
             newsroom: Arc::default(),
         }
     }
@@ -50,6 +54,7 @@ impl Scaling {
 
     fn start(&mut self, machine: usize) {
         self.run.start(machine);
+        self.start_presence(machine);
         let site = self.run.site(machine);
         let hosting = keys::host(site.clone(), machine, self.holders.clone(), self.fork());
         let calling = keys::call_at_random(site.clone(), self.fork());
@@ -60,6 +65,37 @@ impl Scaling {
         cluster.on(machine, |_| hosting);
         drop(cluster.spawn(machine, calling));
         drop(cluster.spawn(machine, publishing));
+    }
+
+    fn start_presence(&mut self, machine: usize) {
+        let site = self.run.site(machine);
+        let lobby = Arc::new(Lobby::default());
+        for topic in TOPICS {
+            let watching = lobby.clone().watch(site.clone(), topic);
+            drop(self.run.cluster.spawn(machine, watching));
+        }
+        let changing = lobby.clone().change_at_random(site, self.fork());
+        drop(self.run.cluster.spawn(machine, changing));
+        self.lobbies.push((machine, lobby));
+    }
+
+    /// Waits until every node lists and has reported exactly the members of the running actors.
+    fn check_presence(&mut self) {
+        let latest = |machine: usize| self.lobbies.iter().rfind(|(other, _)| *other == machine);
+        let running = Vec::from_iter(self.run.cluster.running().into_iter().filter_map(latest));
+        running.iter().for_each(|(_, lobby)| lobby.freeze(true));
+
+        for topic in TOPICS {
+            let mut expected = Vec::from_iter(running.iter().flat_map(|(_, it)| it.own(topic)));
+            expected.sort();
+            for (machine, lobby) in &running {
+                let site = self.run.site(*machine);
+                let is_exact =
+                    |_: &Cluster| lobby.views(&site, topic).iter().all(|it| *it == expected);
+                self.run.cluster.run_until("presence is exact", is_exact);
+            }
+        }
+        running.iter().for_each(|(_, lobby)| lobby.freeze(false));
     }
 
     /// Stops a node gracefully. That ends the asks of its callers, and no others.
@@ -174,6 +210,7 @@ impl Scaling {
     /// Checks that a node reaches every key, and the subscribers of all nodes.
     fn check_service(&mut self) {
         self.until_joined();
+        self.check_presence();
         let machine = self.random_machine();
         let site = self.run.site(machine);
         let party = site.new_party();
@@ -249,6 +286,12 @@ fn key_has_one_holder_while_the_cluster_scales_and_fails() {
         scaling.run.finish();
 
         let mut violations = scaling.run.book.violations();
+        violations.extend(
+            scaling
+                .lobbies
+                .iter()
+                .flat_map(|(_, lobby)| lobby.violations()),
+        );
         let may_lose = scaling.run.plan.severity == Severity::Fatal;
         violations.extend(scaling.newsroom.violations(may_lose));
         assert!(violations.is_empty(), "{}", violations.join("\n"));
