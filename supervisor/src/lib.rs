@@ -159,7 +159,7 @@ mod spawn;
 mod spec;
 mod tree;
 
-pub use child::{BlockingContext, Kept, TaskContext};
+pub use child::{BlockingContext, CloneFactory, Kept, TaskContext, cloning};
 #[cfg(all(unix, feature = "process"))]
 pub use child::{GroupKilled, Output, Process, ProcessFailed};
 pub use error::{GaveUp, SiblingError, StartError, SupervisorError, TreeFailed};

@@ -34,7 +34,8 @@
 //! | run a job once, and wait for it at the shutdown | [`Tree::spawn_once`](supervisor::Tree::spawn_once) |
 //! | supervise a blocking function | [`Child::blocking`](supervisor::Child::blocking) |
 //! | move an existing tokio program into a tree | [Embedding in a tokio application](https://github.com/treewarden/treewarden/blob/main/docs/guides/embedding.md) |
-//! | give an actor a database pool or configuration | a factory that captures it and clones it for each incarnation |
+//! | give an actor a database pool or configuration | a factory that captures it, wrapped in [`cloning`](supervisor::cloning) |
+//! | supervise an actor that owns a connection | [`Tree::start_actor`](supervisor::Tree::start_actor) |
 //! | keep state across restarts | [`Child::keeping`](supervisor::Child::keeping); see [Keeping state](#keeping-state) |
 //! | reach an actor from its sibling | [`Child::using`](supervisor::Child::using); see [Reaching a sibling](#reaching-a-sibling) |
 //! | delay a restart while a database is down | [`Child::waits_for`](supervisor::Child::waits_for) |
@@ -463,6 +464,6 @@ pub mod prelude {
         Router, Routing, SpawnOptions, System, TellError,
     };
     pub use treewarden_supervisor::{
-        Backoff, Child, Kept, Pool, Restart, Shutdown, Supervisor, TaskContext, Tree,
+        Backoff, Child, Kept, Pool, Restart, Shutdown, Supervisor, TaskContext, Tree, cloning,
     };
 }

@@ -51,7 +51,7 @@ struct Gateway {
 pub async fn start(system: &System, config: Config) -> Result<(Tree, axum::Router), Failure> {
     let renderer = |number: usize| Child::actor(number.to_string(), |_| async { Ok(Renderer) });
     let pool = Pool::new("renderers", 4, renderer);
-    let tree = Supervisor::one_for_one("gateway").child(pool.child());
+    let tree = Supervisor::one_for_one("gateway").child(&pool);
     let tree = tree.start(system).await?;
 
     let client = Client::builder(TokioExecutor::new()).build_http();

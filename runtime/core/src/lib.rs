@@ -120,7 +120,7 @@ pub use actor::context::{Context, Init};
 pub use actor::failure_handle::FailureHandle;
 pub use actor::monitor::{Monitor, MonitorEvent, MonitorHandle, Monitorable};
 pub use actor::recipient::{Deliver, Recipient, RecipientTell};
-pub use actor::reference::{ActorRef, AddressState, WeakActorRef};
+pub use actor::reference::{ActorClient, ActorRef, AddressState, WeakActorRef};
 pub use actor::tasks::TaskHandle;
 pub use actor::tell::{Tell, TellAllError, Unsent};
 pub use actor::timer::{MissedTicks, Timer};

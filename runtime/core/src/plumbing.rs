@@ -29,6 +29,7 @@ pub use crate::{
         host, injection,
         intake::Intake,
         monitor::{MonitorFeed, MonitorRequest},
+        recipient::RecipientId,
         withdrawal::{DirectTell, Withdrawal},
     },
     base::{
@@ -36,8 +37,9 @@ pub use crate::{
         queue_status::QueueStatus,
         task_scheduler::{Task, TaskScheduler},
     },
-    failure::panics::contain::{
-        Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked,
+    failure::{
+        StdOrAnyhowError,
+        panics::contain::{Contained, Deferral, Owner, contain, log_drop_panic, when_unlocked},
     },
     mailbox::Standing,
     patterns::work::Attendance,

@@ -198,6 +198,14 @@ use proc_macro::TokenStream;
 /// A parameter that is used only by methods with a `cfg` attribute needs one of them in every
 /// configuration, because the enum cannot have an unused parameter.
 ///
+/// # Subscribing with a method
+///
+/// A topic delivers to a `Recipient`. Inside the actor, `cx.recipient(CounterMsg::Add)` returns one
+/// that calls `add`. For a method without arguments, write `cx.recipient(|_| CounterMsg::Reset)`.
+///
+/// The client has the same `recipient`, unless a message has that name. For a remote actor it returns
+/// an `Option`, which is `None` unless the client refers to one actor on this node.
+///
 /// # Using the reference directly
 ///
 /// The client only sends messages. For everything else, use its `actor_ref()`, whose methods take

@@ -2,10 +2,11 @@
 //!
 //! Each kind has its own file and implements [`ChildKind`]: `actor.rs`, `task.rs`, `blocking.rs`,
 //! `join.rs`, `supervisor.rs`, `process/`, `ractor.rs`. `kept.rs` holds actor state that survives
-//! restarts, and `custom.rs` isolates the kinds that users implement.
+//! restarts, and `custom.rs` isolates the kinds that users implement. `cloning.rs` adapts factories.
 
 mod actor;
 mod blocking;
+mod cloning;
 mod command;
 mod custom;
 mod incarnation;
@@ -18,24 +19,28 @@ mod ractor;
 mod supervisor;
 mod task;
 
-use std::future::Future;
+use std::future::{Future, ready};
 use std::sync::{Arc, Mutex};
 
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Actor, Failure, Init};
 
 pub use self::blocking::BlockingContext;
+pub use self::cloning::{CloneFactory, cloning};
 pub use self::kept::Kept;
 #[cfg(all(unix, feature = "process"))]
 pub use self::process::{GroupKilled, Output, Process, ProcessFailed};
 pub use self::task::TaskContext;
 pub(crate) use self::task::{Style, TaskFactory, TaskFuture, TaskKind};
-use crate::machine::ChildSpec;
+use crate::machine::{ChildSpec, Restart};
 use crate::spec::{Child, ChildContext, ChildKind, ChildOptions, Supervisor, contained};
 
 impl Child {
     /// Creates an actor child. `factory` builds the instance for each incarnation, so every restart
     /// has fresh state. The child has started when [`Actor::started`] has returned.
+    ///
+    /// To move a captured handle into the actor, wrap the factory in [`cloning`](fn@cloning). For an
+    /// actor that cannot be built again, use [`instance`](Self::instance).
     ///
     /// # Examples
     ///
@@ -62,7 +67,7 @@ impl Child {
     pub fn actor<A, F, Fut>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
         A: Actor,
-        F: FnMut(Init<A::Msg>) -> Fut + Send + 'static,
+        F: FnMut(Init<A::Msg>) -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         Self::actor_or_ignore(id, move |init| {
@@ -77,7 +82,7 @@ impl Child {
     pub fn actor_or_ignore<A, F, Fut>(id: impl Into<Arc<str>>, factory: F) -> Self
     where
         A: Actor,
-        F: FnMut(Init<A::Msg>) -> Fut + Send + 'static,
+        F: FnMut(Init<A::Msg>) -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<Option<A>, A::Error>> + Send + 'static,
     {
         // A restarted subtree reuses its address, but a blueprint may also be used twice, so the
@@ -89,6 +94,27 @@ impl Child {
         });
         child.options.has_mailbox = true;
         child
+    }
+
+    /// Creates a [temporary](Restart::Temporary) child from an actor that exists already, such as one
+    /// that owns a socket. [`Tree::start_actor`](crate::Tree::start_actor) also starts it.
+    ///
+    /// The actor runs once. Any later start of this child or of a clone is skipped, as with
+    /// [`actor_or_ignore`](Self::actor_or_ignore).
+    #[track_caller]
+    pub fn instance<A: Actor>(id: impl Into<Arc<str>>, actor: A) -> Self {
+        Self::built_once(id, move |_| actor)
+    }
+
+    /// Creates a temporary actor child whose first start calls `build`.
+    #[track_caller]
+    pub(crate) fn built_once<A: Actor>(
+        id: impl Into<Arc<str>>,
+        build: impl FnOnce(Init<A::Msg>) -> A + Send + 'static,
+    ) -> Self {
+        let mut build = Some(build);
+        let factory = move |init| ready(Ok(build.take().map(|build| build(init))));
+        Self::actor_or_ignore(id, factory).restart(Restart::Temporary)
     }
 
     /// Creates an actor whose state survives restarts. `make` builds each incarnation from the
@@ -188,7 +214,7 @@ impl Child {
     /// ```
     pub fn task<F, Fut, E>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
-        F: FnMut(TaskContext) -> Fut + Send + 'static,
+        F: FnMut(TaskContext) -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<(), E>> + Send + 'static,
         E: Into<Failure>,
     {
@@ -223,7 +249,7 @@ impl Child {
     /// children. Those also accept a future that returns a `Result` or needs time to clean up.
     pub fn future<F, Fut>(id: impl Into<Arc<str>>, mut factory: F) -> Self
     where
-        F: FnMut() -> Fut + Send + 'static,
+        F: FnMut() -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = ()> + Send + 'static,
     {
         let factory = Arc::new(Mutex::new(move |_context| -> task::TaskFuture {

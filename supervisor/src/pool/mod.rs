@@ -75,7 +75,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(10);
 /// })
 /// .routing(Routing::LeastLoaded)
 /// .with(|supervisor| supervisor.intensity(10, Duration::from_secs(10)));
-/// let tree = Supervisor::one_for_one("app").child(pool.child()).start(&System::new("demo")).await?;
+/// let tree = Supervisor::one_for_one("app").child(&pool).start(&System::new("demo")).await?;
 ///
 /// let workers = pool.find::<Msg>(&tree)?;
 /// let router = workers.router();
@@ -109,7 +109,7 @@ impl Pool {
     pub fn new(
         id: impl Into<Arc<str>>,
         workers: usize,
-        make: impl Fn(usize) -> Child + Send + Sync + 'static,
+        make: impl Fn(usize) -> Child + Send + Sync + 'static, // to capture handles, use `cloning`
     ) -> Self {
         Pool {
             plan: PartitionSupervisor::new(id, workers, make),
@@ -181,6 +181,18 @@ impl Pool {
             }
         })?;
         Ok(Workers::new(inner))
+    }
+}
+
+impl From<&Pool> for Child {
+    fn from(pool: &Pool) -> Self {
+        pool.child().into()
+    }
+}
+
+impl From<Pool> for Child {
+    fn from(pool: Pool) -> Self {
+        Self::from(&pool)
     }
 }
 

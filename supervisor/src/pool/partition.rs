@@ -81,7 +81,7 @@ impl PartitionSupervisor {
     pub fn new(
         id: impl Into<Arc<str>>,
         partitions: usize,
-        make: impl Fn(usize) -> Child + Send + Sync + 'static,
+        make: impl Fn(usize) -> Child + Send + Sync + 'static, // to capture handles, use `cloning`
     ) -> Self {
         Self {
             supervisor: Supervisor::one_for_one(id).of_independent_children(),
@@ -141,6 +141,18 @@ impl PartitionSupervisor {
             partitions: RwLock::new(partitions),
         })?;
         Ok(Partitions { inner })
+    }
+}
+
+impl From<&PartitionSupervisor> for Child {
+    fn from(partitions: &PartitionSupervisor) -> Self {
+        partitions.child().into()
+    }
+}
+
+impl From<PartitionSupervisor> for Child {
+    fn from(partitions: PartitionSupervisor) -> Self {
+        Self::from(&partitions)
     }
 }
 

@@ -23,7 +23,7 @@ mod using;
 
 use std::sync::Arc;
 
-use treewarden_runtime::{ActorRef, LookupError};
+use treewarden_runtime::{ActorClient, LookupError};
 
 pub use self::using::Using;
 use crate::driver::View;
@@ -43,7 +43,7 @@ impl Child {
     ///
     /// | named by | given as |
     /// |---|---|
-    /// | its id | [`ActorRef`], for an actor; [`Tree`], for a supervisor |
+    /// | its id | an `ActorRef` or another [`ActorClient`], for an actor; [`Tree`], for a supervisor |
     /// | its [`Pool`] | [`Workers`] |
     /// | its [`PartitionSupervisor`] | [`Partitions`] |
     /// | a tuple of up to six of these | a tuple |
@@ -88,7 +88,7 @@ impl Child {
 /// [`Child::using`].
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not give a child `{Given}`",
-    note = "an id gives an `ActorRef` or a `Tree`, a `Pool` its `Workers`, a `PartitionSupervisor` its `Partitions`, a tuple a tuple"
+    note = "an id gives an `ActorRef`, a generated client or a `Tree`, a `Pool` its `Workers`, a `PartitionSupervisor` its `Partitions`, a tuple a tuple"
 )]
 pub trait Siblings<Given>: Send + Sync + 'static {
     #[doc(hidden)]
@@ -102,9 +102,10 @@ pub trait Siblings<Given>: Send + Sync + 'static {
 
 macro_rules! ids {
     ($($id:ty),*) => {$(
-        impl<M: Send + 'static> Siblings<ActorRef<M>> for $id {
-            fn look_up(&self, view: &View<'_>) -> Result<ActorRef<M>, SiblingError> {
-                view.find(self)?.into_actor(self).map_err(SiblingError::from)
+        #[diagnostic::do_not_recommend]
+        impl<C: ActorClient<Msg: Send + 'static>> Siblings<C> for $id {
+            fn look_up(&self, view: &View<'_>) -> Result<C, SiblingError> {
+                Ok(view.find(self)?.into_actor::<C::Msg>(self)?.into())
             }
 
             fn paths(&self) -> Vec<Arc<str>> {

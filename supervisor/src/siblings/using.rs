@@ -51,7 +51,7 @@ impl<S> Using<S> {
         S: Siblings<Given>,
         Given: 'static,
         A: Actor,
-        F: FnMut(Init<A::Msg>, Given) -> Fut + Send + 'static,
+        F: FnMut(Init<A::Msg>, Given) -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         // The child can be built more than once, and all its copies share the `FnMut` factory.
@@ -95,7 +95,7 @@ impl<S> Using<S> {
     where
         S: Siblings<Given>,
         Given: 'static,
-        F: FnMut(TaskContext, Given) -> Fut + Send + 'static,
+        F: FnMut(TaskContext, Given) -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<(), E>> + Send + 'static,
         E: Into<Failure>,
     {
@@ -138,7 +138,7 @@ impl<S> Using<S> {
     where
         S: Siblings<Given>,
         Given: 'static,
-        F: FnMut(Given) -> Fut + Send + 'static,
+        F: FnMut(Given) -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = ()> + Send + 'static,
     {
         self.styled_task(id.into(), Style::WrappedFuture, move |cx, given| {

@@ -92,7 +92,7 @@ impl Child {
     #[track_caller]
     pub fn spawned<F, Fut>(id: impl Into<Arc<str>>, mut make: F) -> Self
     where
-        F: FnMut() -> Fut + Send + 'static,
+        F: FnMut() -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output: Outcome> + Send + 'static,
     {
         Self::listed(id.into(), Recipe::new(Stops::Unaware, move |_| make()))
@@ -104,7 +104,7 @@ impl Child {
     #[track_caller]
     pub fn spawned_with_token<F, Fut>(id: impl Into<Arc<str>>, mut make: F) -> Self
     where
-        F: FnMut(tokio_util::sync::CancellationToken) -> Fut + Send + 'static,
+        F: FnMut(tokio_util::sync::CancellationToken) -> Fut + Send + 'static, // or use `cloning`
         Fut: Future<Output: Outcome> + Send + 'static,
     {
         let make = move |cx: TaskContext| make(cx.cancellation_token());
@@ -191,7 +191,7 @@ impl Tree {
     #[track_caller]
     pub fn spawn<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
     where
-        F: FnMut() -> Fut + Send + 'static,
+        F: FnMut() -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output: Outcome> + Send + 'static,
     {
         self.spawn_task(name.into(), Recipe::new(Stops::Unaware, move |_| make()))
@@ -228,7 +228,7 @@ impl Tree {
     #[track_caller]
     pub fn spawn_with_token<F, Fut>(&self, name: impl Into<Arc<str>>, mut make: F) -> Spawned
     where
-        F: FnMut(tokio_util::sync::CancellationToken) -> Fut + Send + 'static,
+        F: FnMut(tokio_util::sync::CancellationToken) -> Fut + Send + 'static, // or use `cloning`
         Fut: Future<Output: Outcome> + Send + 'static,
     {
         let make = move |cx: TaskContext| make(cx.cancellation_token());

@@ -9,9 +9,9 @@ mod token;
 use std::fmt;
 use std::sync::Arc;
 
-use tokio::sync::broadcast;
+use tokio::sync::{broadcast, oneshot};
 use treewarden_runtime::{
-    ActorRef, ExitReason, Inspect, LookupError, Reader, System, TreeSnapshot,
+    Actor, ActorRef, ExitReason, Inspect, LookupError, Reader, System, TreeSnapshot,
 };
 
 pub use self::plan::{PhaseReport, PlanReport, ShutdownPlan};
@@ -143,6 +143,46 @@ impl Tree {
         child: impl Into<Child>,
     ) -> Result<ChildHandle, SupervisorError> {
         self.add(child.into()).await
+    }
+
+    /// Starts an actor that exists already as a temporary child, and returns its reference. Use it
+    /// under a [dynamic](Supervisor::dynamic) supervisor, for an actor that owns a connection.
+    ///
+    /// The supervisor starts one child at a time, so [`Actor::started`] should not wait for the other
+    /// end of the connection. To set a mailbox or a shutdown time, pass a [`Child::instance`] to
+    /// [`start_child`](Self::start_child) instead.
+    ///
+    /// # Errors
+    ///
+    /// Fails like [`start_child`](Self::start_child), and drops the actor.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # include!(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/fixture.rs"));
+    /// # #[tokio::main(flavor = "current_thread", start_paused = true)]
+    /// # async fn main() -> Result<(), Failure> {
+    /// # let system = System::new("demo");
+    /// # use treewarden_supervisor::Supervisor;
+    /// let tree = Supervisor::dynamic("app").start(&system).await?;
+    /// let counter = tree.start_actor("counter", Counter(7)).await?;
+    /// assert_eq!(counter.ask(Msg::Total).await?, 7);
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub async fn start_actor<A: Actor>(
+        &self,
+        id: impl Into<Arc<str>>,
+        actor: A,
+    ) -> Result<ActorRef<A::Msg>, SupervisorError> {
+        // A lookup after the start would fail for an actor that has already exited.
+        let (send_reference, mut reference) = oneshot::channel();
+        let child = Child::built_once::<A>(id, move |init| {
+            let _ = send_reference.send(init.myself());
+            actor
+        });
+        self.add(child).await?;
+        reference.try_recv().map_err(|_| AdminError::Declined)
     }
 
     async fn add(&self, mut child: Child) -> Result<ChildHandle, SupervisorError> {

@@ -20,6 +20,10 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ),
     ("custom", "the supervisor treats it like the built-in kinds"),
     ("keeping", "it is `actor` with a factory that `kept` tests"),
+    (
+        "instance start_actor",
+        "they add a temporary `actor_or_ignore`",
+    ),
     ("launch", "`start` calls it"),
     (
         "launch_owned",

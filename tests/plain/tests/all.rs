@@ -6,6 +6,7 @@ mod classify;
 mod examples;
 mod exclusive;
 mod extreme_settings;
+mod forms;
 mod layers;
 mod placement;
 mod placement_wire;

@@ -1,6 +1,13 @@
 //! Lists of all names and groups, and [`DirectoryWatch`], which keeps such a list current.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    future::poll_fn,
+    pin::Pin,
+    task::{Context, Poll, ready},
+};
+
+use futures_core::Stream;
 
 use super::{Address, Change, Changes, ClusterGroups, Directory, handle::State};
 use crate::membership::NodeId;
@@ -69,6 +76,8 @@ pub enum DirectoryUpdate {
 }
 
 /// A snapshot of the directory followed by its changes, created by [`ClusterGroups::watch`].
+///
+/// It is a [`Stream`], so an actor can receive it with `cx.attach`.
 #[derive(Debug)]
 pub struct DirectoryWatch {
     groups: ClusterGroups,
@@ -82,8 +91,18 @@ impl DirectoryWatch {
     /// The first item is a snapshot. No change is missing after it, and none is repeated. A reader
     /// that has [fallen behind](Changes::next) gets a new snapshot in place of the missed changes.
     pub async fn next(&mut self) -> Option<DirectoryUpdate> {
+        poll_fn(|cx| Pin::new(&mut *self).poll_next(cx)).await
+    }
+}
+
+impl Stream for DirectoryWatch {
+    type Item = DirectoryUpdate;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         while let Some(changes) = &mut self.changes {
-            let change = changes.next().await?;
+            let Some(change) = ready!(changes.poll_next(cx)) else {
+                return Poll::Ready(None);
+            };
             if changes.missed() > 0 {
                 break;
             }
@@ -93,7 +112,7 @@ impl DirectoryWatch {
                 Change::Unreachable { .. } | Change::Reachable { .. } => false,
             };
             if !is_omitted {
-                return Some(DirectoryUpdate::Change(change));
+                return Poll::Ready(Some(DirectoryUpdate::Change(change)));
             }
         }
 
@@ -102,7 +121,7 @@ impl DirectoryWatch {
             |state: &mut State| (state.replica.snapshot(), state.subscribers.subscribe());
         let (snapshot, changes) = self.groups.directory.with(subscribe);
         self.changes = Some(changes);
-        Some(DirectoryUpdate::Snapshot(snapshot))
+        Poll::Ready(Some(DirectoryUpdate::Snapshot(snapshot)))
     }
 }
 

@@ -5,10 +5,12 @@
 
 use std::{
     collections::VecDeque,
+    future::poll_fn,
     sync::{Arc, Mutex, Weak},
+    task::{Context, Poll, Waker, ready},
 };
 
-use tokio::sync::Notify;
+use tokio::task::coop;
 use treewarden_base::sync::MutexExt;
 
 use super::{calls::named::RECEPTION_PREFIX, change::Change, drain::STOPPED};
@@ -33,7 +35,6 @@ pub(super) struct Subscribers {
 #[derive(Debug, Default)]
 struct Inbox {
     queue: Mutex<Queue>,
-    filled: Notify,
 }
 
 #[derive(Debug, Default)]
@@ -41,6 +42,15 @@ struct Queue {
     unread: VecDeque<Change>,
     missed: u64,
     is_closed: bool,
+    reader: Option<Waker>,
+}
+
+impl Queue {
+    fn wake_reader(&mut self) {
+        if let Some(reader) = self.reader.take() {
+            reader.wake();
+        }
+    }
 }
 
 impl Subscribers {
@@ -74,7 +84,7 @@ impl Subscribers {
             let excess = queue.unread.len().saturating_sub(unread_max);
             queue.unread.drain(..excess);
             queue.missed += excess as u64;
-            inbox.filled.notify_one();
+            queue.wake_reader();
             true
         });
     }
@@ -83,8 +93,9 @@ impl Subscribers {
     pub(super) fn close(&mut self) {
         self.is_closed = true;
         for inbox in self.inboxes.drain(..).filter_map(|inbox| inbox.upgrade()) {
-            inbox.queue.locked().is_closed = true;
-            inbox.filled.notify_one();
+            let mut queue = inbox.queue.locked();
+            queue.is_closed = true;
+            queue.wake_reader();
         }
     }
 }
@@ -124,16 +135,22 @@ impl Changes {
     /// each entry of the directory at its largest. [`missed`](Self::missed) then increases, and the
     /// subscriber should look up the names and groups again.
     pub async fn next(&mut self) -> Option<Change> {
+        poll_fn(|cx| self.poll_next(cx)).await
+    }
+
+    pub(super) fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Change>> {
         // A long queue must not keep the other tasks of this thread from running.
-        tokio::task::coop::consume_budget().await;
-        loop {
-            let is_closed = self.inbox.queue.locked().is_closed;
-            let change = self.try_next();
-            if change.is_some() || is_closed {
-                return change;
-            }
-            self.inbox.filled.notified().await;
+        let budget = ready!(coop::poll_proceed(cx));
+
+        let mut queue = self.inbox.queue.locked();
+        if queue.unread.is_empty() && !queue.is_closed {
+            queue.reader = Some(cx.waker().clone());
+            return Poll::Pending;
         }
+        drop(queue);
+
+        budget.made_progress();
+        Poll::Ready(self.try_next())
     }
 
     /// Returns the next change if there is one, without waiting. Use it to handle a burst of changes

@@ -116,7 +116,7 @@ impl<M: RemoteMessage> Keyed<M> {
     pub fn new<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
     where
         A: Actor<Msg = M>,
-        F: Fn(String) -> Fut + Send + Sync + 'static,
+        F: Fn(String) -> Fut + Send + Sync + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         let build = move |slot: Slot| factory(slot.key.to_string());
@@ -130,7 +130,7 @@ impl<M: RemoteMessage> Keyed<M> {
     pub fn with_handoff<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
     where
         A: Handoff<Msg = M>,
-        F: Fn(String, Start<A::State>) -> Fut + Send + Sync + 'static,
+        F: Fn(String, Start<A::State>) -> Fut + Send + Sync + 'static, // or use `cloning`
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         let factory = Arc::new(factory);

@@ -90,7 +90,7 @@ impl<M: RemoteMessage> Singleton<M> {
     pub fn new<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
     where
         A: Actor<Msg = M>,
-        F: Fn(Term) -> Fut + Send + Sync + 'static,
+        F: Fn(Term) -> Fut + Send + Sync + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         Self::with_factory(name, node, false, move |slot| factory(slot.term))
@@ -101,7 +101,7 @@ impl<M: RemoteMessage> Singleton<M> {
     pub fn with_handoff<A, F, Fut>(name: &str, node: &Arc<Node>, factory: F) -> Self
     where
         A: Handoff<Msg = M>,
-        F: Fn(Start<A::State>) -> Fut + Send + Sync + 'static,
+        F: Fn(Start<A::State>) -> Fut + Send + Sync + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<A, A::Error>> + Send + 'static,
     {
         let factory = Arc::new(factory);

@@ -10,6 +10,7 @@ use crate::{
             lifecycle::{Input, Want},
         },
         monitor::{MonitorEvent, MonitorHandle, MonitorRequest, MonitorReservation, Monitorable},
+        recipient::Recipient,
         reference::ActorRef,
     },
     base::{dead_letter_reason::DeadLetterReason, id::ActorId},
@@ -88,6 +89,49 @@ impl<A: Actor> Context<A> {
         ActorRef {
             cell: self.cell.clone(),
         }
+    }
+
+    /// Returns this actor as a [`Recipient`] that makes each message with `wrap`, for example to
+    /// subscribe to a topic.
+    ///
+    /// With `#[treewarden::actor]`, pass the variant of a method that has one argument, such as
+    /// `RoomMsg::Said`. For any other method, pass a closure, such as `|_| RoomMsg::Refresh`.
+    ///
+    /// Two such recipients are equal if they have the same actor, and `wrap` has the same type: the
+    /// same variant or function, or the same closure in the source. The subscription of a restarted
+    /// actor therefore replaces the earlier one. Captured values and the targets of function pointers
+    /// are not compared.
+    ///
+    /// # Examples
+    ///
+    /// ```
+    /// # use treewarden_runtime::{Actor, Context, Failure, Recipient};
+    /// struct Screen;
+    ///
+    /// enum Msg {
+    ///     Show(String),
+    /// }
+    ///
+    /// impl Actor for Screen {
+    ///     type Msg = Msg;
+    ///     type Error = Failure;
+    ///
+    ///     async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+    ///         let lines: Recipient<String> = cx.recipient(Msg::Show);
+    ///         Ok(lines.try_tell("hello".to_owned())?)
+    ///     }
+    ///
+    ///     async fn handle(&mut self, Msg::Show(line): Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+    ///         println!("{line}");
+    ///         Ok(())
+    ///     }
+    /// }
+    /// ```
+    pub fn recipient<T: Send + 'static>(
+        &self,
+        wrap: impl Fn(T) -> A::Msg + Send + Sync + 'static,
+    ) -> Recipient<T> {
+        Recipient::new(self.myself(), wrap)
     }
 
     /// The system in which this actor runs.

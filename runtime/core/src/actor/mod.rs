@@ -94,7 +94,8 @@ use crate::{
 pub trait Actor: Sized + Send + 'static {
     /// The message type.
     type Msg: Send + 'static;
-    /// The error type of the handlers. [`Failure`] accepts any standard error through `?`.
+    /// The error type of the handlers. [`Failure`] accepts any standard error through `?`, and
+    /// `anyhow::Error`.
     type Error: Into<Failure> + Send;
 
     /// Runs once, before the first message. An error here is a failed start.

@@ -1,6 +1,6 @@
 //! [`Recipient`]: a reference that is typed by the value it accepts, not by its actor.
 
-use std::{fmt, future::Future, pin::Pin, sync::Arc};
+use std::{any::TypeId, fmt, future::Future, pin::Pin, sync::Arc};
 
 use tokio::sync::mpsc;
 
@@ -19,6 +19,13 @@ pub struct Recipient<T> {
 /// The future of [`Recipient::tell`].
 pub type RecipientTell<'a> = Pin<Box<dyn Future<Output = Result<(), TellError<()>>> + Send + 'a>>;
 
+/// The identity of a [`Recipient`], which only equal recipients share for as long as it exists.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RecipientId {
+    address: usize,
+    wrap: TypeId,
+}
+
 trait Receive<T>: Send + Sync {
     fn try_tell(&self, message: T) -> Result<(), TellError<()>>;
     fn tell(&self, message: T) -> RecipientTell<'_>;
@@ -27,39 +34,55 @@ trait Receive<T>: Send + Sync {
     /// Returns whether the target is known to be permanently closed.
     fn is_gone(&self) -> bool;
 
+    /// Returns the type of the function that makes an actor's messages.
+    fn wrap_type(&self) -> TypeId {
+        TypeId::of::<()>()
+    }
+
     fn attach_intake(&self) -> Option<(Intake, Monitor)> {
         None
     }
 }
 
-impl<T, M> Receive<T> for ActorRef<M>
+/// A local actor, with the function that makes a message from a value.
+struct Wrapping<M, F> {
+    actor: ActorRef<M>,
+    wrap: F,
+}
+
+impl<T, M, F> Receive<T> for Wrapping<M, F>
 where
-    T: Send + 'static,
-    M: From<T> + Send + 'static,
+    M: Send + 'static,
+    F: Fn(T) -> M + Send + Sync + 'static,
 {
     fn try_tell(&self, message: T) -> Result<(), TellError<()>> {
-        ActorRef::try_tell(self, M::from(message)).map_err(|error| error.map(drop))
+        let told = self.actor.try_tell((self.wrap)(message));
+        told.map_err(|error| error.map(drop))
     }
 
     fn tell(&self, message: T) -> RecipientTell<'_> {
-        let telling = ActorRef::tell(self, M::from(message));
+        let telling = self.actor.tell((self.wrap)(message));
         Box::pin(async move { telling.await.map_err(|error| error.map(drop)) })
     }
 
     fn address(&self) -> usize {
-        self.cell.address()
+        self.actor.cell.address()
+    }
+
+    fn wrap_type(&self) -> TypeId {
+        TypeId::of::<F>()
     }
 
     fn path(&self) -> Arc<str> {
-        ActorRef::path(self)
+        self.actor.path()
     }
 
     fn is_gone(&self) -> bool {
-        ActorRef::is_gone(self)
+        self.actor.is_gone()
     }
 
     fn attach_intake(&self) -> Option<(Intake, Monitor)> {
-        Some((Intake::attach(self), self.monitor()))
+        Some((Intake::attach(&self.actor), self.actor.monitor()))
     }
 }
 
@@ -141,12 +164,12 @@ impl<T: Send + 'static> From<mpsc::Sender<T>> for Recipient<T> {
 }
 
 impl<T: Send + 'static> Recipient<T> {
-    pub(crate) fn new<M>(target: ActorRef<M>) -> Self
-    where
-        M: From<T> + Send + 'static,
-    {
+    pub(crate) fn new<M: Send + 'static>(
+        actor: ActorRef<M>,
+        wrap: impl Fn(T) -> M + Send + Sync + 'static,
+    ) -> Self {
         Self {
-            target: Arc::new(target),
+            target: Arc::new(Wrapping { actor, wrap }),
         }
     }
 
@@ -189,9 +212,14 @@ impl<T: Send + 'static> Recipient<T> {
 }
 
 impl<T> Recipient<T> {
-    /// Returns a number that only equal recipients share, for as long as this one exists.
-    pub(crate) fn address(&self) -> usize {
-        self.target.address()
+    /// Returns the key under which a topic keeps this recipient.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn id(&self) -> RecipientId {
+        RecipientId {
+            address: self.target.address(),
+            wrap: self.target.wrap_type(),
+        }
     }
 }
 
@@ -204,9 +232,10 @@ impl<T> Clone for Recipient<T> {
 }
 
 impl<T: Send + 'static> PartialEq for Recipient<T> {
-    /// Recipients are equal if they refer to the same address.
+    /// Recipients are equal if they refer to the same address, and make its messages with the same
+    /// function.
     fn eq(&self, other: &Self) -> bool {
-        self.target.address() == other.target.address()
+        self.id() == other.id()
     }
 }
 

@@ -229,7 +229,16 @@ impl<M: Send + 'static> ActorRef<M> {
         T: Send + 'static,
         M: From<T>,
     {
-        Recipient::new(self.clone())
+        self.recipient_with(M::from)
+    }
+
+    /// Returns a [`Recipient`] that makes each message with `wrap`, which is usually a variant of the
+    /// message enum. See [`Context::recipient`](crate::Context::recipient).
+    pub fn recipient_with<T: Send + 'static>(
+        &self,
+        wrap: impl Fn(T) -> M + Send + Sync + 'static,
+    ) -> Recipient<T> {
+        Recipient::new(self.clone(), wrap)
     }
 
     /// Reports each end of this actor. If the address is already gone, the first event says so.
@@ -439,6 +448,17 @@ impl<M> ActorRef<M> {
     pub fn mailbox_load(&self) -> MailboxLoad {
         self.cell.queue.load()
     }
+}
+
+/// A typed reference that can be created from an [`ActorRef`], such as the client that
+/// `#[treewarden::actor]` generates. A child can receive its dependencies as any such type.
+pub trait ActorClient: From<ActorRef<<Self as ActorClient>::Msg>> {
+    /// The message type of the actor.
+    type Msg;
+}
+
+impl<M> ActorClient for ActorRef<M> {
+    type Msg = M;
 }
 
 impl<M> Clone for ActorRef<M> {

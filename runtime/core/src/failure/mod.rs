@@ -9,13 +9,21 @@ pub(crate) mod exit;
 pub(crate) mod panics;
 
 use std::{
-    any::type_name, backtrace::Backtrace, error::Error, fmt, io, mem::needs_drop, panic::Location,
+    any::{Any, type_name},
+    backtrace::Backtrace,
+    error::Error,
+    fmt, io,
+    mem::needs_drop,
+    panic::Location,
     sync::Arc,
 };
 
 use crate::failure::panics::Contained;
 
 /// Why something failed: an error, its chain of causes, and where it entered Treewarden.
+///
+/// `?` creates a failure from a standard error or an `anyhow::Error`, and converts a failure into an
+/// `anyhow::Error` or a boxed error. To add anyhow's context to a failure, convert it first.
 ///
 /// Cloning costs one increment. A backtrace is captured when the environment enables backtraces
 /// (`RUST_BACKTRACE` or `RUST_LIB_BACKTRACE`), and costs nothing otherwise.
@@ -260,7 +268,20 @@ impl Failure {
     }
 }
 
-impl<E: Error + Send + Sync + 'static> From<E> for Failure {
+/// A standard error or an `anyhow::Error`.
+pub trait StdOrAnyhowError: Into<Box<dyn Error + Send + Sync>> + fmt::Display {}
+
+// A separate `From<anyhow::Error>` would conflict with the conversion of all standard errors. But
+// anyhow implements `Context` for the results of exactly these errors, and so not for a `Failure`.
+#[diagnostic::do_not_recommend]
+impl<E> StdOrAnyhowError for E
+where
+    E: Into<Box<dyn Error + Send + Sync>> + fmt::Display,
+    Result<(), E>: anyhow::Context<(), E>,
+{
+}
+
+impl<E: Send + Sync + StdOrAnyhowError + 'static> From<E> for Failure {
     #[track_caller]
     fn from(error: E) -> Self {
         // A supervisor keeps a failure for long. A `Reply` in it would keep its asker waiting.
@@ -268,7 +289,23 @@ impl<E: Error + Send + Sync + 'static> From<E> for Failure {
             return Self::msg(error.to_string());
         }
 
-        Self::new(Box::new(error), None, false).of_type::<E>()
+        // The usual box of anyhow hides the type of the error, which may be a permanent failure.
+        let mut error = Some(error);
+        let of_anyhow = (&mut error as &mut dyn Any).downcast_mut::<Option<anyhow::Error>>();
+        if let Some(error) = of_anyhow.and_then(Option::take) {
+            return Self::boxed(error.reallocate_into_boxed_dyn_error_without_backtrace());
+        }
+
+        let error = error.expect("only an error of anyhow is taken");
+        Self::new(error.into(), None, false).of_type::<E>()
+    }
+}
+
+impl From<Failure> for anyhow::Error {
+    /// Converts a failure into an error of anyhow. Converting it back yields the same [`Failure`],
+    /// unless context was added.
+    fn from(failure: Failure) -> Self {
+        Self::new(AsError(failure))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
+use syn::ext::IdentExt;
 
 use super::this;
 use crate::{
@@ -37,6 +38,7 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         None => tell(method, names),
         Some(answer) => ask(method, answer, names),
     });
+    let recipient = recipient(input);
     let implement = |of: TokenStream, items: TokenStream| {
         quote! {
             #inherited
@@ -54,6 +56,8 @@ pub(super) fn expand(input: &Input) -> TokenStream {
             #vis fn actor_ref(&self) -> &#reference {
                 &self.0
             }
+
+            #recipient
         },
     );
 
@@ -91,6 +95,10 @@ pub(super) fn expand(input: &Input) -> TokenStream {
             }
         },
     );
+    let actor_client = implement(
+        quote!(#runtime::ActorClient for #client #params),
+        quote!(type Msg = #message;),
+    );
     let remote = names
         .remote
         .as_ref()
@@ -108,8 +116,45 @@ pub(super) fn expand(input: &Input) -> TokenStream {
         #debug
         #from
         #into
+        #actor_client
         #remote
     }
+}
+
+/// Generates the client's `recipient`, unless a message has that name. It is generic, so it costs
+/// almost nothing unless it is used.
+fn recipient(input: &Input) -> Option<TokenStream> {
+    if input
+        .methods
+        .iter()
+        .any(|method| method.name.unraw() == "recipient")
+    {
+        return None;
+    }
+
+    let Names { vis, runtime, .. } = &input.names;
+    let message = input.names.message_type();
+    let wrap = Ident::new("wrap", Span::mixed_site());
+    let (output, body) = match input.names.remote {
+        Some(_) => (
+            quote!(::core::option::Option<#runtime::Recipient<__T>>),
+            quote!(::core::option::Option::Some(self.0.local()?.recipient_with(#wrap))),
+        ),
+        None => (
+            quote!(#runtime::Recipient<__T>),
+            quote!(self.0.recipient_with(#wrap)),
+        ),
+    };
+    Some(quote! {
+        #[doc = " Returns a recipient that calls one method. `wrap` is the variant of that method."]
+        #vis fn recipient<__T: ::core::marker::Send + 'static>(
+            &self,
+            #wrap: impl ::core::ops::Fn(__T) -> #message
+                + ::core::marker::Send + ::core::marker::Sync + 'static,
+        ) -> #output {
+            #body
+        }
+    })
 }
 
 /// Generates the traits by which the client of a remote actor is created, sent, compared and

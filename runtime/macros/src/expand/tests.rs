@@ -42,6 +42,7 @@ fn lines(tokens: TokenStream) -> Vec<String> {
         .replace(": : core : : fmt : : ", "fmt : : ")
         .replace(": : core : : clone : : ", "")
         .replace(": : core : : convert : : ", "")
+        .replace(": : core : : marker : : ", "")
         .replace(": : core : : ops : : ", "")
         .replace(": : core : : result : : Result : : ", "")
         .replace(": : core : : result : : ", "");

@@ -134,6 +134,14 @@ impl CounterClient {
     pub fn actor_ref(&self) -> &ActorRef<CounterMsg> {
         &self.0
     }
+
+    /// Returns a recipient that calls one method. `wrap` is the variant of that method.
+    pub fn recipient<__T: Send + 'static>(
+        &self,
+        wrap: impl Fn(__T) -> CounterMsg + Send + Sync + 'static,
+    ) -> Recipient<__T> {
+        self.0.recipient_with(wrap)
+    }
 }
 
 impl Clone for CounterClient {
@@ -158,4 +166,8 @@ impl From<CounterClient> for ActorRef<CounterMsg> {
     fn from(client: CounterClient) -> Self {
         client.0
     }
+}
+
+impl ActorClient for CounterClient {
+    type Msg = CounterMsg;
 }

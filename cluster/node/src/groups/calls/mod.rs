@@ -16,7 +16,7 @@ use std::{
     sync::Arc,
 };
 
-use treewarden_runtime::{ActorRef, Router, plumbing::routing::Routes};
+use treewarden_runtime::{ActorClient, ActorRef, Router, plumbing::routing::Routes};
 
 pub(crate) use self::travel::add_site;
 pub use self::{
@@ -175,6 +175,10 @@ impl<M> From<ActorRef<M>> for ActorHandle<M> {
     fn from(actor: ActorRef<M>) -> Self {
         ClusterRef::Local(actor).into()
     }
+}
+
+impl<M> ActorClient for ActorHandle<M> {
+    type Msg = M;
 }
 
 impl<M> From<RemoteRef<M>> for ActorHandle<M> {

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use tokio::sync::Notify;
 
 use super::SlowSubscriber;
-use crate::actor::recipient::Recipient;
+use crate::actor::recipient::{Recipient, RecipientId};
 
 /// The number of consecutive subscriber numbers in a page.
 pub(super) const PAGE: u64 = 56;
@@ -90,7 +90,7 @@ pub(super) struct Subscribers<T> {
     /// No page is empty.
     pages: BTreeMap<u64, Page<T>>,
     /// The number of each subscriber, by the address of its recipient.
-    numbers: BTreeMap<usize, u64>,
+    numbers: BTreeMap<RecipientId, u64>,
     next_number: u64,
     /// The number of subscribers at which ended ones are next removed.
     looked_through_at: usize,
@@ -132,14 +132,14 @@ impl<T> Subscribers<T> {
         };
         self.next_number += 1;
         self.numbers
-            .insert(subscriber.recipient.address(), subscriber.number);
+            .insert(subscriber.recipient.id(), subscriber.number);
         let page = self.pages.entry(subscriber.number / PAGE).or_default();
         Arc::make_mut(page).push(subscriber.clone());
         subscriber
     }
 
     fn find(&mut self, recipient: &Recipient<T>) -> Option<&mut Subscriber<T>> {
-        let number = *self.numbers.get(&recipient.address())?;
+        let number = *self.numbers.get(&recipient.id())?;
         let page = Arc::make_mut(self.pages.get_mut(&(number / PAGE))?);
         page.iter_mut().find(|other| other.number == number)
     }
@@ -154,7 +154,7 @@ impl<T> Subscribers<T> {
         if page.is_empty() {
             self.pages.remove(&(number / PAGE));
         }
-        self.numbers.remove(&removed.recipient.address());
+        self.numbers.remove(&removed.recipient.id());
         Some(removed)
     }
 
