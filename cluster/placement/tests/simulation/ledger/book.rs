@@ -52,6 +52,8 @@ pub(super) struct Entry {
     pub(super) has_lost_its_node: bool,
     /// Whether it went through a reference to an actor that kept running while its node left.
     pub(super) has_running_receiver: bool,
+    /// Whether it was under way when a worker of its process with a small mailbox began to stop.
+    pub(super) may_wait_for_capacity: bool,
     sent_at: Duration,
 }
 
@@ -104,6 +106,7 @@ impl Book {
             was_answered: false,
             has_lost_its_node: false,
             has_running_receiver: false,
+            may_wait_for_capacity: false,
             sent_at: now(),
         });
         entries.len() - 1
@@ -160,6 +163,21 @@ impl Book {
         self.counted.fetch_add(losses, Ordering::Relaxed);
     }
 
+    /// Returns whether more tells are unhandled than the ended and the running processes have counted.
+    pub(super) fn has_uncounted_tells(&self, counted_by_running: u64) -> bool {
+        let entries = self.entries.locked();
+        let lost = entries.iter().filter(|entry| entry.is_lost_tell()).count() as u64;
+        self.exceeds_count(
+            lost,
+            self.counted.load(Ordering::Relaxed) + counted_by_running,
+        )
+    }
+
+    /// A killed process cannot count its losses.
+    fn exceeds_count(&self, lost: u64, counted: u64) -> bool {
+        self.severity < Severity::Fatal && lost > counted
+    }
+
     pub(super) fn has_open_calls(&self) -> bool {
         self.entries
             .locked()
@@ -183,7 +201,7 @@ impl Book {
 
         let lost = entries.iter().filter(|entry| entry.is_lost_tell()).count() as u64;
         let counted = self.counted.load(Ordering::Relaxed);
-        if self.severity < Severity::Fatal && lost > counted {
+        if self.exceeds_count(lost, counted) {
             violations.push(format!("uncounted: {lost} tells lost, {counted} counted"));
         }
         if !entries.iter().any(|entry| entry.end == Some(End::Answered)) {
@@ -236,8 +254,13 @@ impl Entry {
             RemoteAskError::NoReceiver { .. } => {
                 self.has_timeout || !matches!(self.route, Route::Key(_))
             }
-            // The holder of a name can stay stopped, and keep the name.
-            RemoteAskError::Ask(AskError::Dead) => matches!(self.route, Route::Name(_)),
+            // The holder of a name can stay stopped, and keep the name. An ask stays with the worker
+            // that a local router has chosen, whose drain refuses the senders that still wait.
+            RemoteAskError::Ask(AskError::Dead) => match self.route {
+                Route::Name(_) => true,
+                Route::Router => self.may_wait_for_capacity,
+                _ => false,
+            },
             _ => false,
         };
         let has_timed_out = matches!(

@@ -63,6 +63,11 @@ impl Run {
             .note(format!("restart the {worker} of {machine}"));
         let site = self.site(machine);
         self.cluster.on(machine, async move |_| {
+            let has_small_mailbox = site.plan.settings.is_some();
+            site.book.change_from(site.book.first_open_call(), |entry| {
+                let is_under_way = entry.end.is_none() && site.has_party(entry.sender);
+                entry.may_wait_for_capacity |= has_small_mailbox && is_under_way;
+            });
             site.workers().terminate_child(worker).await.unwrap();
             sleep(pause).await;
             site.workers().restart_child(worker).await.unwrap();

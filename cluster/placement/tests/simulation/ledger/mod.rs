@@ -162,6 +162,13 @@ impl Run {
             self.cluster.run_for(SECOND / 5);
         }
 
+        // A singleton that has crashed repeatedly keeps its tells through a backoff of seconds.
+        let counted =
+            |sites: &[Option<Site>]| sites.iter().flatten().map(Site::counted_losses).sum();
+        while self.book.has_uncounted_tells(counted(&self.sites)) && self.cluster.now < deadline {
+            self.cluster.run_for(SECOND);
+        }
+
         // Tells have no end that their senders see, so they get time until nothing changes.
         let mut handled = None;
         while handled.replace(self.book.handled()) != Some(self.book.handled()) {
