@@ -136,6 +136,8 @@ mod call_site;
 mod ends;
 mod fault;
 mod log;
+#[doc(hidden)]
+pub mod machines;
 mod probe;
 mod sim;
 

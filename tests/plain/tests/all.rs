@@ -14,3 +14,4 @@ mod protection;
 mod runtime_schedules;
 mod singleton;
 mod steps;
+mod test_cluster;

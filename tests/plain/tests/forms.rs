@@ -10,6 +10,7 @@ use anyhow::Context as _;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::{sleep, timeout};
 use treewarden::cluster::ActorHandle;
+use treewarden::cluster::groups::{Change, DirectoryUpdate, DirectoryWatch};
 use treewarden::prelude::*;
 use treewarden::runtime::{SlowSubscriber, Topic};
 use treewarden::supervisor::{AdminError, PartitionSupervisor};
@@ -431,4 +432,51 @@ async fn using_gives_remote_clients_and_handles() -> Result<(), Failure> {
         .await?;
     assert_eq!(lines(&mut seen).await, ["blink", "show a"]);
     Ok(())
+}
+
+struct Tracker {
+    watch: Option<DirectoryWatch>,
+    updates: UnboundedSender<Option<DirectoryUpdate>>,
+}
+
+#[treewarden::actor]
+impl Tracker {
+    #[hook]
+    async fn started(&mut self, cx: &mut Context<Self>) -> Result<(), Failure> {
+        cx.attach(self.watch.take().unwrap(), TrackerMsg::Update);
+        Ok(())
+    }
+
+    #[tell]
+    fn update(&mut self, update: Option<DirectoryUpdate>) {
+        self.updates.send(update).unwrap();
+    }
+}
+
+#[test]
+fn attached_watch_yields_a_snapshot_the_changes_and_the_end() -> Result<(), Failure> {
+    let cluster = treewarden::testkit::plain::TestCluster::start(1, async |node| Ok(node))?;
+    cluster.on(0, async |node| {
+        // The actor outlives the node, in a system of its own.
+        let (updates, mut seen) = unbounded_channel();
+        let watch = Some(node.groups().watch());
+        System::new("other").spawn(Tracker { watch, updates });
+        assert!(matches!(
+            seen.recv().await,
+            Some(Some(DirectoryUpdate::Snapshot(_)))
+        ));
+
+        let (topic, log) = (node.system().topic("news")?, unbounded_channel().0);
+        node.groups()
+            .join("screens", &node.system().spawn(Screen { topic, log }))?;
+        let joined = seen.recv().await.flatten();
+        assert!(matches!(
+            joined,
+            Some(DirectoryUpdate::Change(Change::Joined { .. }))
+        ));
+
+        node.shutdown().await;
+        while seen.recv().await.unwrap().is_some() {}
+        Ok(())
+    })
 }

@@ -5,7 +5,6 @@
 //! | `world` | the state of one run, and the loop that moves its time |
 //! | `process` | machines, and processes with their tokio runtimes |
 //! | `thread` | threads that can block, as coroutines |
-//! | `network`, `socket` | packets in flight, and the sockets at their ends |
 //! | `disk`, `content` | file systems, and what a power loss leaves of a file |
 //! | `database`, `database_storage` | the stand-in for PostgreSQL, and one store in it |
 //! | `panics` | the detection of panics on the nodes |
@@ -19,10 +18,8 @@ mod database;
 mod database_storage;
 mod database_table;
 mod disk;
-mod network;
 mod panics;
 mod process;
-mod socket;
 mod thread;
 mod trace;
 mod world;

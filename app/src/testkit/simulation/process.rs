@@ -24,9 +24,9 @@ use treewarden_base::env::fs::FileSystem;
 use treewarden_base::env::{self, BoxFuture, Datagrams, Listener, Statics, Stream};
 use treewarden_base::random::SharedRandom;
 use treewarden_base::sync::MutexExt;
+use treewarden_testkit::machines::socket;
 
 use super::disk::{Disk, Mount};
-use super::socket;
 use super::thread::{self, Threads};
 use super::world::World;
 use crate::base::{drop_in_kill_order, in_kill_order};

@@ -20,9 +20,9 @@ use futures_util::task::AtomicWaker;
 use tokio::time::{Instant, sleep_until};
 use treewarden_base::random::{Random, mix};
 use treewarden_base::sync::MutexExt;
+use treewarden_testkit::machines::network::Network;
 
 use super::database::Database;
-use super::network::Network;
 use super::process::Process;
 use super::trace::Trace;
 use super::{SimulationRun, Test};
@@ -91,9 +91,11 @@ impl World {
     pub(super) fn run(seed: u64, limit: Duration, test: Test<'_>) -> Result<SimulationRun, String> {
         let mut random = Random::new(mix(seed));
         let trace = Arc::new(Trace::new());
+        let packets = trace.clone();
+        let record = move |operation: &str, socket, size| packets.record(operation, socket, size);
         let _log = trace.capture_log();
         let world = Arc::new(Self {
-            network: Arc::new(Network::new(random.next_u64(), trace.clone())),
+            network: Arc::new(Network::new(random.next_u64(), record)),
             tick: Duration::from_millis(1 + random.up_to(3)),
             random: Mutex::new(random),
             faults: Mutex::new(Random::new(mix(!seed))),

@@ -17,16 +17,12 @@ use treewarden_cluster::node::{Key, Preset};
 use treewarden_cluster::remote::LinkConfig;
 use treewarden_runtime::MessageContext;
 use treewarden_runtime::plumbing::YieldNow;
+use treewarden_testkit::machines::network::Network;
 
-use super::network::{Network, wake};
-use super::process::Process;
+use super::process::{Process, begin_round};
 use super::program::{Job, Journal, LEADER, Program, Term, WORKERS, Worker};
-use super::trace::Trace;
 
 pub(super) const SECOND: Duration = Duration::from_secs(1);
-/// The length of a round while packets are in flight, and so the latency of the network.
-const BUSY_ROUND: Duration = Duration::from_millis(5);
-const IDLE_ROUND: Duration = Duration::from_millis(40);
 /// The virtual time after which a wait fails the test.
 const WAIT_MAX: Duration = Duration::from_secs(120);
 
@@ -108,7 +104,7 @@ pub(super) struct Cluster {
 impl Cluster {
     /// Creates machines on which nothing runs yet. The singleton takes `cleanup` to stop.
     pub(super) fn new(seed: u64, machines: usize, cleanup: Duration) -> Self {
-        let network = Arc::new(Network::new(seed, Arc::new(Trace)));
+        let network = Arc::new(Network::new(seed, |_, _, _| {}));
         let address = |_| SocketAddr::new(network.add_machine(), 7001);
         Self {
             random: Random::new(mix(seed)),
@@ -168,9 +164,7 @@ impl Cluster {
             self.stall_links(machine, false);
         }
 
-        let traffic = self.network.deliver(self.now);
-        let is_busy = traffic.has_delivered || traffic.next_in < IDLE_ROUND;
-        let end = self.now + if is_busy { BUSY_ROUND } else { IDLE_ROUND };
+        let end = begin_round(&self.network, self.now);
         for member in self.members.iter().flatten() {
             if !member.is_paused {
                 member.process.run_round(self.now, end);
@@ -393,18 +387,12 @@ impl Cluster {
 
     /// Returns the sockets of all current TCP connections.
     pub(super) fn sockets(&self) -> Vec<u64> {
-        self.network.state.locked().ends.keys().copied().collect()
+        self.network.sockets()
     }
 
     /// Resets the connections of these sockets.
     pub(super) fn reset(&mut self, sockets: &[u64]) {
-        let mut state = self.network.state.locked();
-        let ends = state.ends.iter_mut();
-        for (_, end) in ends.filter(|(socket, _)| sockets.contains(socket)) {
-            end.is_reset = true;
-            wake(&mut end.reader);
-            wake(&mut end.writer);
-        }
+        self.network.reset(sockets);
     }
 
     /// Cuts or repairs the path between two machines. Gossip finds a way around it, and links do not.

@@ -2,7 +2,6 @@
 //!
 //! | File | Subject |
 //! |---|---|
-//! | `process` | A simulated process, with a paused tokio runtime |
 //! | `program` | The program on each node: a singleton with a name, and an actor in a group |
 //! | `cluster` | Starts, stops and faults, and the checks that go with them |
 //! | `cases` | One test for each rule |
@@ -28,8 +27,7 @@
 //! | `warnings` | The log of the simulated processes |
 //! | `ledger` | Random calls over every route, and the rules for how each of them ends |
 //!
-//! The network is that of the simulation of `App`. It is included by path, so that these tests do
-//! not have to build that crate.
+//! The network and the processes are those of the test kit.
 
 mod calls;
 mod cases;
@@ -48,30 +46,17 @@ mod keyed;
 mod leaves;
 mod ledger;
 mod needless_waits;
-#[allow(dead_code, reason = "these tests use only some of its faults")]
-#[path = "../../../../app/src/testkit/simulation/network.rs"]
-mod network;
 mod presence;
-mod process;
 mod program;
 mod quorum;
 mod receptions;
 mod rooms;
 mod routes;
 mod scale;
-#[path = "../../../../app/src/testkit/simulation/socket.rs"]
-mod socket;
 mod stop_order;
 mod tallies;
 mod topics;
 mod trees;
 mod warnings;
 
-mod trace {
-    /// The network reports each packet here. These tests have no use for that.
-    pub(super) struct Trace;
-
-    impl Trace {
-        pub(super) fn record(&self, _event: &str, _socket: u64, _bytes: u64) {}
-    }
-}
+use treewarden_testkit::machines::process;

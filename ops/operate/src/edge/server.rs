@@ -73,7 +73,7 @@ impl Edge {
     pub fn child<A, F, Fut>(&self, id: impl Into<Arc<str>>, address: A, routes: F) -> Child
     where
         A: ToSocketAddrs + fmt::Display + Clone + Send + Sync + 'static,
-        F: Fn(TaskContext) -> Fut + Send + 'static,
+        F: Fn(TaskContext) -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<Router, Failure>> + Send + 'static,
     {
         let edge = self.of_child();
@@ -150,7 +150,7 @@ impl<S> EdgeUsing<S> {
         S: Siblings<Given>,
         Given: 'static,
         A: ToSocketAddrs + fmt::Display + Clone + Send + Sync + 'static,
-        F: Fn(TaskContext, Given) -> Fut + Send + 'static,
+        F: Fn(TaskContext, Given) -> Fut + Send + 'static, // to capture handles, use `cloning`
         Fut: Future<Output = Result<Router, Failure>> + Send + 'static,
     {
         let edge = self.edge.of_child();

@@ -1,11 +1,12 @@
 //! A simulated process. It has its own paused tokio runtime, so it can be paused and killed.
 
+use std::future::poll_fn;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::Path;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::task::Waker;
+use std::task::{Context, Waker};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::runtime::{Builder, Runtime};
@@ -20,13 +21,24 @@ use super::socket;
 /// The wall-clock time at which every run starts: 2030-01-01 00:00 UTC.
 const EPOCH: Duration = Duration::from_secs(1_893_456_000);
 
+/// The length of a round while packets are in flight, and so the latency of the network.
+const BUSY_ROUND: Duration = Duration::from_millis(5);
+const IDLE_ROUND: Duration = Duration::from_millis(40);
+
+/// Delivers the packets that are due, and returns the end of the round that begins `now`.
+pub fn begin_round(network: &Network, now: Duration) -> Duration {
+    let traffic = network.deliver(now);
+    let is_busy = traffic.has_delivered || traffic.next_in < IDLE_ROUND;
+    now + if is_busy { BUSY_ROUND } else { IDLE_ROUND }
+}
+
 /// Returns the virtual time since the start of the run, as the current process sees it.
-pub(super) fn now() -> Duration {
+pub fn now() -> Duration {
     env::simulated().map_or(Duration::ZERO, |process| process.uptime())
 }
 
 /// Dropping a process kills it.
-pub(super) struct Process {
+pub struct Process {
     /// `None` only during the drop.
     runtime: Option<Runtime>,
     host: Arc<Host>,
@@ -45,7 +57,7 @@ struct Host {
 }
 
 impl Process {
-    pub(super) fn start(network: &Arc<Network>, ip: IpAddr, now: Duration, seed: u64) -> Self {
+    pub fn start(network: &Arc<Network>, ip: IpAddr, now: Duration, seed: u64) -> Self {
         let mut builder = Builder::new_current_thread();
         #[cfg(tokio_unstable)]
         builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
@@ -66,7 +78,7 @@ impl Process {
     }
 
     /// Runs a future in this process. No other process runs in the meantime.
-    pub(super) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
+    pub fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         let _entered = env::enter(self.host.clone());
 
         // Without the erased type, each test would compile tokio's scheduler again.
@@ -78,14 +90,30 @@ impl Process {
     }
 
     /// Runs from `start` to `end`. After a pause, the clock first jumps to `start`.
-    pub(super) fn run_round(&self, start: Duration, end: Duration) {
+    pub fn run_round(&self, start: Duration, end: Duration) {
+        self.run_round_with(start, end, &mut |_| {});
+    }
+
+    /// Like [`run_round`](Self::run_round), and calls `poll` at the start and after each wake-up.
+    pub fn run_round_with(
+        &self,
+        start: Duration,
+        end: Duration,
+        poll: &mut dyn FnMut(&mut Context<'_>),
+    ) {
         let instant = |time: Duration| self.host.origin + (time - self.host.started_at);
         self.block_on(async {
             let missed = instant(start) - Instant::now();
             if !missed.is_zero() {
                 advance(missed).await;
             }
-            sleep_until(instant(end)).await;
+
+            let mut round = pin!(sleep_until(instant(end)));
+            poll_fn(|cx| {
+                poll(cx);
+                round.as_mut().poll(cx)
+            })
+            .await;
         });
     }
 }
@@ -104,7 +132,8 @@ impl Drop for Process {
     }
 }
 
-const NEVER_BLOCKS: &str = "a node of plain actors never blocks a thread";
+const NEVER_BLOCKS: &str = "a simulated node of plain actors cannot block a thread";
+const SHARES_NO_HANDLES: &str = "the handles of a simulated node work only on that node";
 
 impl env::Process for Host {
     fn now(&self) -> std::time::Instant {
@@ -133,11 +162,11 @@ impl env::Process for Host {
     }
 
     fn unparker(&self) -> Waker {
-        unreachable!("{NEVER_BLOCKS}")
+        panic!("{NEVER_BLOCKS}")
     }
 
     fn park(&self, _: Option<std::time::Instant>) {
-        unreachable!("{NEVER_BLOCKS}")
+        panic!("{NEVER_BLOCKS}")
     }
 
     fn wait_for_lock(&self) {
@@ -146,11 +175,11 @@ impl env::Process for Host {
     }
 
     fn call(self: Arc<Self>, _: &mut dyn FnMut()) {
-        unreachable!("processes share no handles")
+        panic!("{SHARES_NO_HANDLES}")
     }
 
     fn run<'a>(self: Arc<Self>, _: BoxFuture<'a, ()>) -> BoxFuture<'a, ()> {
-        unreachable!("processes share no handles")
+        panic!("{SHARES_NO_HANDLES}")
     }
 
     fn file_system(&self, _: &Path) -> Option<Arc<dyn FileSystem>> {

@@ -7,7 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::panic::RefUnwindSafe;
+use std::sync::Mutex;
 use std::task::Waker;
 use std::time::Duration;
 
@@ -15,16 +16,18 @@ use treewarden_base::random::Random;
 use treewarden_base::sync::MutexExt;
 
 use super::process::now;
-use super::trace::Trace;
 
 /// Simulated addresses never reach a real socket. They are loopback addresses all the same.
 const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 77, 0, 1);
 const RETRANSMISSION: Duration = Duration::from_millis(200);
 const DATAGRAMS_QUEUED_MAX: usize = 256;
 
-pub(crate) struct Network {
+/// Receives each packet that is sent: the operation, the socket and the number of bytes.
+type Trace = Box<dyn Fn(&str, u64, u64) + Send + Sync + RefUnwindSafe>;
+
+pub struct Network {
     pub(super) state: Mutex<State>,
-    pub(super) trace: Arc<Trace>,
+    pub(super) trace: Trace,
 }
 
 pub(super) struct State {
@@ -86,11 +89,11 @@ pub(super) struct End {
 }
 
 /// The result of a round's deliveries.
-pub(super) struct Traffic {
-    pub(super) has_listeners: bool,
-    pub(super) has_delivered: bool,
+pub struct Traffic {
+    pub has_listeners: bool,
+    pub has_delivered: bool,
     /// The time until the next packet is due.
-    pub(super) next_in: Duration,
+    pub next_in: Duration,
 }
 
 pub(super) fn wake(waker: &mut Option<Waker>) {
@@ -100,7 +103,10 @@ pub(super) fn wake(waker: &mut Option<Waker>) {
 }
 
 impl Network {
-    pub(super) fn new(seed: u64, trace: Arc<Trace>) -> Self {
+    pub fn new(
+        seed: u64,
+        trace: impl Fn(&str, u64, u64) + Send + Sync + RefUnwindSafe + 'static,
+    ) -> Self {
         let state = Mutex::new(State {
             random: Random::new(seed),
             machines: 0,
@@ -115,16 +121,17 @@ impl Network {
             sending: BTreeSet::new(),
             datagrams: Vec::new(),
         });
+        let trace = Box::new(trace);
         Self { state, trace }
     }
 
-    pub(super) fn add_machine(&self) -> IpAddr {
+    pub fn add_machine(&self) -> IpAddr {
         let mut state = self.state.locked();
         state.machines += 1;
         Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + state.machines).into()
     }
 
-    pub(crate) fn set_cut(&self, from: IpAddr, to: IpAddr, is_cut: bool) {
+    pub fn set_cut(&self, from: IpAddr, to: IpAddr, is_cut: bool) {
         let cuts = &mut self.state.locked().cuts;
         if is_cut {
             cuts.insert((from, to));
@@ -133,7 +140,7 @@ impl Network {
         };
     }
 
-    pub(crate) fn set_tcp_cut(&self, from: IpAddr, to: IpAddr, is_cut: bool) {
+    pub fn set_tcp_cut(&self, from: IpAddr, to: IpAddr, is_cut: bool) {
         let cuts = &mut self.state.locked().tcp_cuts;
         if is_cut {
             cuts.insert((from, to));
@@ -142,7 +149,7 @@ impl Network {
         };
     }
 
-    pub(crate) fn set_rejected(&self, from: IpAddr, to: IpAddr, is_rejected: bool) {
+    pub fn set_rejected(&self, from: IpAddr, to: IpAddr, is_rejected: bool) {
         let mut state = self.state.locked();
         if !is_rejected {
             state.rejected.remove(&(from, to));
@@ -162,7 +169,7 @@ impl Network {
         }
     }
 
-    pub(crate) fn impair(&self, sender: IpAddr, delay: Duration, loss: f64) {
+    pub fn impair(&self, sender: IpAddr, delay: Duration, loss: f64) {
         self.state
             .locked()
             .impairments
@@ -170,7 +177,7 @@ impl Network {
     }
 
     /// Call this after the machine's process has been killed, or before one starts.
-    pub(crate) fn set_powered(&self, machine: IpAddr, is_powered: bool) {
+    pub fn set_powered(&self, machine: IpAddr, is_powered: bool) {
         let mut state = self.state.locked();
         if is_powered {
             state.unpowered.remove(&machine);
@@ -181,8 +188,24 @@ impl Network {
         ends.for_each(|end| end.in_flight.clear());
     }
 
+    /// Returns the sockets of all current TCP connections.
+    pub fn sockets(&self) -> Vec<u64> {
+        self.state.locked().ends.keys().copied().collect()
+    }
+
+    /// Resets the connections of these sockets.
+    pub fn reset(&self, sockets: &[u64]) {
+        let mut state = self.state.locked();
+        let ends = state.ends.iter_mut();
+        for (_, end) in ends.filter(|(socket, _)| sockets.contains(socket)) {
+            end.is_reset = true;
+            wake(&mut end.reader);
+            wake(&mut end.writer);
+        }
+    }
+
     /// Closes the sockets of a machine's process.
-    pub(super) fn close_all(&self, machine: IpAddr) {
+    pub fn close_all(&self, machine: IpAddr) {
         let mut state = self.state.locked();
         state.ports.retain(|_, port| port.address.ip() != machine);
         let ends = state.ends.iter().filter(|(_, end)| end.route.0 == machine);
@@ -192,7 +215,7 @@ impl Network {
     }
 
     /// Delivers the packets that are due. The result determines the length of the next round.
-    pub(super) fn deliver(&self, now: Duration) -> Traffic {
+    pub fn deliver(&self, now: Duration) -> Traffic {
         let mut state = self.state.locked();
         let mut traffic = Traffic {
             has_listeners: !state.ports.is_empty(),

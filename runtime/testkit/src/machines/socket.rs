@@ -36,17 +36,17 @@ impl Socket {
     }
 }
 
-pub(super) fn listen(network: &Arc<Network>, at: SocketAddr) -> io::Result<Box<dyn Listener>> {
+pub fn listen(network: &Arc<Network>, at: SocketAddr) -> io::Result<Box<dyn Listener>> {
     let bound = network.state.locked().bind(at, true)?;
     Ok(Box::new(Socket::new(network, bound)))
 }
 
-pub(super) fn bind(network: &Arc<Network>, at: SocketAddr) -> io::Result<Box<dyn Datagrams>> {
+pub fn bind(network: &Arc<Network>, at: SocketAddr) -> io::Result<Box<dyn Datagrams>> {
     let bound = network.state.locked().bind(at, false)?;
     Ok(Box::new(Socket::new(network, bound)))
 }
 
-pub(super) async fn connect(
+pub async fn connect(
     network: Arc<Network>,
     from: IpAddr,
     to: SocketAddr,
@@ -103,7 +103,7 @@ impl Datagrams for Socket {
         let Network { state, trace } = &*self.network;
         let mut state = state.locked();
         if state.ports.contains_key(&self.id) {
-            trace.record("datagram from socket", self.id, datagram.len() as u64);
+            trace("datagram from socket", self.id, datagram.len() as u64);
             state.send_datagram(self.address, to, datagram);
         }
     }
@@ -153,7 +153,7 @@ impl Stream for Socket {
         }
         let len = bytes.len().min(WINDOW - end.unread);
         end.unread += len;
-        trace.record("write to socket", self.id, len as u64);
+        trace("write to socket", self.id, len as u64);
         state.send(self.id, Segment::Bytes(bytes[..len].to_vec()));
         Poll::Ready(Ok(len))
     }
