@@ -9,7 +9,7 @@ use treewarden_cluster::{
     remote::RemoteMessage,
     singleton::SingletonConfig,
 };
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, SlowSubscriber};
+use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, SlowSubscriber, Subscription};
 use treewarden_test_node as test_node;
 
 /// A timeout against hangs. Nothing here should take nearly this long.
@@ -197,6 +197,26 @@ async fn limit_of_entries_is_a_setting() {
     );
 }
 
+/// Starts two nodes, and waits until each knows the other.
+async fn two_members() -> (Node, Node) {
+    let (a, greeter) = start("a", &[]).await;
+    let (b, other_greeter) = start("b", &[&a]).await;
+    a.groups().join("both", &greeter).unwrap();
+    b.groups().join("both", &other_greeter).unwrap();
+    for node in [&a, &b] {
+        until(node, "the other node", count("both", 2)).await;
+    }
+    (a, b)
+}
+
+/// Waits for the first notice of a subscription.
+async fn until_in_effect(subscription: Subscription<u32>) -> Subscription<u32> {
+    let (notices, mut resyncs) = tokio::sync::mpsc::channel(1);
+    let subscription = subscription.on_resync(notices.into());
+    resyncs.recv().await.unwrap();
+    subscription
+}
+
 #[tokio::test]
 async fn topic_outlives_the_runtime_of_its_first_user() {
     struct Reader(tokio::sync::mpsc::UnboundedSender<u32>);
@@ -210,8 +230,7 @@ async fn topic_outlives_the_runtime_of_its_first_user() {
         }
     }
 
-    let (a, _) = start("a", &[]).await;
-    let (b, _) = start("b", &[&a]).await;
+    let (a, b) = two_members().await;
     let create_topic = || {
         let runtime = tokio::runtime::Builder::new_current_thread().build();
         let topic = async { a.topic::<u32>("news") };
@@ -222,8 +241,7 @@ async fn topic_outlives_the_runtime_of_its_first_user() {
     let (sender, mut received) = tokio::sync::mpsc::unbounded_channel();
     let reader = a.system().spawn(Reader(sender));
     let subscribed = topic.subscribe(reader.recipient(), SlowSubscriber::Wait);
-    subscribed.unwrap();
-    until(&b, "the subscription", count("~topic/news", 1)).await;
+    until_in_effect(subscribed.unwrap()).await;
 
     b.topic::<u32>("news").unwrap().publish(7).await;
     let number = tokio::time::timeout(SAFETY_NET, received.recv()).await;
@@ -232,8 +250,7 @@ async fn topic_outlives_the_runtime_of_its_first_user() {
 
 #[tokio::test]
 async fn recipient_that_subscribes_again_gets_each_message_once() {
-    let (a, _) = start("a", &[]).await;
-    let (b, _) = start("b", &[&a]).await;
+    let (a, b) = two_members().await;
     let topic = a.topic::<u32>("news").unwrap();
     let (sender, mut received) = tokio::sync::mpsc::channel(8);
     let reader = treewarden_runtime::Recipient::from(sender);
@@ -241,7 +258,7 @@ async fn recipient_that_subscribes_again_gets_each_message_once() {
         .subscribe(reader.clone(), SlowSubscriber::Wait)
         .unwrap();
     let latest = topic.subscribe(reader, SlowSubscriber::Miss).unwrap();
-    until(&b, "the subscription", count("~topic/news", 1)).await;
+    let latest = until_in_effect(latest).await;
 
     for number in [1, 2] {
         b.topic::<u32>("news").unwrap().publish(number).await;
@@ -250,9 +267,8 @@ async fn recipient_that_subscribes_again_gets_each_message_once() {
     }
 
     // The replaced subscription no longer counts.
-    until(&a, "the latest policy", count("~waits/news", 0)).await;
     assert!(latest.unsubscribe());
-    until(&b, "the end of the subscription", count("~topic/news", 0)).await;
+    assert_eq!(topic.publish(3).await.local.delivered, 0);
 }
 
 #[tokio::test]

@@ -187,7 +187,8 @@ impl LinkCounters {
         self.link_changes.fetch_add(1, Ordering::Release);
     }
 
-    pub(crate) fn add(&self, what: LinkCount, by: u64) {
+    #[doc(hidden)]
+    pub fn add(&self, what: LinkCount, by: u64) {
         self.counts[what as usize].fetch_add(by, Ordering::Relaxed);
         if let Some(listener) = self.listener.get() {
             listener(what, by);

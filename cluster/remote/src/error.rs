@@ -113,7 +113,8 @@ impl<M> RemoteTellError<M> {
         }
     }
 
-    pub(crate) fn from_encode(message: M, error: CodecError) -> Self {
+    #[doc(hidden)]
+    pub fn from_encode(message: M, error: CodecError) -> Self {
         match error {
             CodecError::TooLarge { bytes_max } => Self::TooLarge { message, bytes_max },
             CodecError::Failed(error) => Self::Unencodable { message, error },

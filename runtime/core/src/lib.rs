@@ -159,7 +159,7 @@ pub use patterns::router::{
 pub use patterns::shared::{Access, Shared, SharedState};
 pub use patterns::stash::{Stash, StashFull};
 pub use patterns::stream::{ActorSink, Attachment, ReceiverStream, of_receiver};
-pub use patterns::topic::{Published, SlowSubscriber, Subscription, Topic};
+pub use patterns::topic::{Published, Resync, SlowSubscriber, Subscription, Topic};
 pub use patterns::work::{PushError, Work, WorkCounts, WorkQueue, WorkQueueBuilder};
 pub use system::groups::{GroupChange, GroupEvent, Groups};
 pub use system::registry::{LookupError, NameTaken, Registry};

@@ -13,6 +13,7 @@
 //! | [`Attendance`], [`QueueStatus`] | jobs that a stop leaves in a work queue |
 //! | [`Intake`] | remote senders that a drain waits for |
 //! | [`noting_drains`] | retries that outlast the drain of an actor |
+//! | [`topics`] | topics whose publishers are on other nodes |
 //! | [`waits`] | deadlocks across nodes |
 //! | [`routing`] | routers whose targets are not local actors |
 //! | [`DirectTell`], [`Withdrawal`] | blocking tells through a name or a router |
@@ -70,6 +71,11 @@ pub mod routing {
 }
 
 pub use crate::actor::deadlock::on_behalf_of_caller;
+
+/// The topics of a cluster node, which get messages from other nodes.
+pub mod topics {
+    pub use crate::system::topics::{Demand, Source, Topics};
+}
 
 /// The waits that leave a system, for the search for deadlocks across nodes.
 pub mod waits {

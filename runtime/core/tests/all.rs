@@ -20,6 +20,7 @@ mod observed;
 mod overload;
 mod panic_locations;
 mod protection;
+mod resync;
 mod router;
 mod shared;
 mod spans;

@@ -132,7 +132,7 @@ async fn groups_and_topics_reject_another_message_type() {
         expected.to_string(),
         "\"all\" does not take messages of type u64: it is alloc::string::String"
     );
-    scene.system.topic::<String>("all").unwrap();
+    let _in_use = scene.system.topic::<String>("all").unwrap();
     assert_eq!(scene.system.topic::<u64>("all").err(), Some(expected));
 }
 
@@ -171,11 +171,8 @@ async fn topic_delivers_until_a_subscriber_unsubscribes_or_exits() {
     assert_eq!(scene.log(), "a:1 b:1 b:2");
     b.stop();
     b.closed().await;
-    let published = news.publish("3".to_owned()).await;
-    assert_eq!(published.delivered, 0);
-    assert_eq!(published.missed, 0);
-    assert_eq!(published.unsubscribed, 1);
     assert_eq!(news.subscribers(), 0);
+    assert_eq!(news.publish("3".to_owned()).await, Published::default());
 }
 
 #[tokio::test(start_paused = true)]

@@ -15,7 +15,7 @@ use std::{
 };
 
 use serde::{Deserialize, Serialize};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use treewarden_base::{join::join_all, task};
 use treewarden_runtime::{
     ActorId, ActorRef, AskError, MessageContext, Monitor, MonitorEvent, Reply, plumbing::Intake,
@@ -290,7 +290,7 @@ async fn flush_in_time(
     tokio::select! {
         biased;
         () = flush(directory, names.clone(), Awaiting::Arrival) => {}
-        () = until_overdue(is_busy) => tracing::warn!(
+        () = until_overdue(Instant::now(), is_busy) => tracing::warn!(
             ?names,
             "a stop continues although another node has not confirmed its messages within \
              {CONFIRMATION_TIMEOUT:?}; those that arrive later are refused"
@@ -298,9 +298,9 @@ async fn flush_in_time(
     }
 }
 
-/// Waits for [`CONFIRMATION_TIMEOUT`], and then while `is_busy`.
-pub(crate) async fn until_overdue(is_busy: impl Fn() -> bool) {
-    sleep(CONFIRMATION_TIMEOUT).await;
+/// Waits until [`CONFIRMATION_TIMEOUT`] after `began`, and then while `is_busy`.
+pub(crate) async fn until_overdue(began: Instant, is_busy: impl Fn() -> bool) {
+    sleep_until(began + CONFIRMATION_TIMEOUT).await;
     while is_busy() {
         sleep(CHECK_INTERVAL).await;
     }
@@ -362,9 +362,12 @@ pub(crate) struct Leaving(Arc<Directory>);
 
 impl Leaving {
     /// Announces that this node leaves, and waits for the messages that others have accepted.
-    pub(crate) async fn announce(directory: &Arc<Directory>) -> Option<Self> {
+    pub(crate) async fn announce(
+        directory: &Arc<Directory>,
+        has_subscribers: bool,
+    ) -> Option<Self> {
         let actors = directory.local_actors();
-        if actors.is_empty() {
+        if actors.is_empty() && !has_subscribers {
             return None;
         }
 
@@ -390,21 +393,10 @@ impl Drop for Leaving {
 }
 
 impl ClusterGroups {
-    /// Announces a local actor as stopped although it runs, or withdraws that announcement.
-    pub(crate) fn set_stopped<M: RemoteMessage>(&self, actor: &ActorRef<M>, is_stopped: bool) {
-        self.directory
-            .set_stopped(&self.target_of(actor), is_stopped);
-    }
-
-    /// Waits until the tells that any node has accepted for a member of a group are in its mailbox.
-    pub(crate) async fn flush_tells<M: RemoteMessage>(&self, actor: &ActorRef<M>) {
-        let names = vec![self.target_of(actor)];
+    /// Waits until the tells that any node has accepted for a local endpoint have reached it.
+    pub(crate) async fn flush_tells(&self, name: &str) {
+        let names = vec![name.to_owned()];
         flush(&self.directory, Some(names), Awaiting::Arrival).await;
-    }
-
-    /// Returns whether the links hold messages for a member of a group.
-    pub(crate) fn has_backlog<M: RemoteMessage>(&self, actor: &ActorRef<M>) -> bool {
-        has_backlog(&self.directory, actor.id(), Some(&[self.target_of(actor)]))
     }
 
     /// Waits until the calls that any node has accepted for a local actor are in its mailbox, and

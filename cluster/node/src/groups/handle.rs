@@ -24,7 +24,7 @@ use super::{
     subscription::{Changes, Subscribers, is_bookkeeping},
     watch::{Subject, Watches},
 };
-use crate::membership::{BootUid, NodeId};
+use crate::membership::BootUid;
 use crate::presence::Roster;
 use crate::remote::{LinkCounters, LinksShared, RemoteMessage};
 use treewarden_base::{clock::wall_clock, sync::MutexExt};
@@ -199,6 +199,7 @@ impl Directory {
         groups
     }
 
+    #[cfg(test)]
     pub(super) fn set_stopped(&self, target: &str, is_stopped: bool) {
         self.change(|state| state.set_stopped(target, is_stopped));
     }
@@ -547,19 +548,6 @@ impl ClusterGroups {
     pub(crate) fn is_stopped(&self, Address { node, target }: &Address) -> bool {
         let replica = &self.directory.locked().replica;
         replica.is_in_group(STOPPED, node, target) || replica.is_in_group(STOPPED, node, WHOLE_NODE)
-    }
-
-    pub(crate) fn is_member(&self, group: &str, Address { node, target }: &Address) -> bool {
-        let replica = &self.directory.locked().replica;
-        replica.is_in_group(group, node, target)
-    }
-
-    /// Waits until a node with a member of this group is not reachable, or this node has stopped.
-    pub(crate) async fn until_unreachable(&self, group: &str, node: &NodeId) {
-        let directory = &self.directory;
-        let mut watch = directory.watches.watch(Subject::Group(group.to_owned()));
-        let is_reachable = || directory.locked().replica.is_reachable(node);
-        while is_reachable() && watch.changed().await.is_some() {}
     }
 
     /// Waits until a name has another holder than `known`, and returns it. Never returns after the node

@@ -56,7 +56,7 @@ use crate::{
         RemoteMessage, RemoteRef,
     },
     singleton::{Elections, HandedOver, SingletonConfig, SingletonElection},
-    topic::Topics,
+    topic::{self, Hub},
     transport::{Credentials, Gate, GatedLinks, Tcp, Tls, Transport},
 };
 
@@ -143,7 +143,7 @@ struct Inner {
     /// Keeps a held node attached to its system after its handle was dropped.
     attachment: OnceLock<RootAttachment>,
     directory: Arc<Directory>,
-    topics: Topics,
+    topics: Arc<Hub>,
     consensus: Option<consensus::Kept>,
     /// `None` if the links are not encrypted.
     credentials: Option<Credentials>,
@@ -223,7 +223,7 @@ impl Node {
         let entries_max = config.directory_entries_max;
         let closes_unused_links = config.closes_unused_links;
         let admission = config.admission.clone();
-        let topics = Topics::new(config.preset);
+        let topic_limits = topic::Limits::new(config.preset, link_config.window, entries_max);
 
         let has_seeds = !config.seeds.is_empty();
         let readiness = Readiness::new(config.members_min, has_seeds, is_stopped_by_owner);
@@ -295,6 +295,8 @@ impl Node {
             .expect("nothing is exposed yet");
         groups::drain::serve(&links, &directory);
         groups::cycles::serve(&links, &directory);
+        let groups = ClusterGroups::new(directory.clone());
+        let topics = Hub::start(system, groups, &agent, &links, topic_limits);
 
         let has_joined = readiness.has_joined.subscribe();
         let elections = Elections::new(system, &cluster, &agent, founds, has_joined);
@@ -594,7 +596,7 @@ impl Node {
         ClusterGroups::new(self.inner.directory.clone())
     }
 
-    pub(crate) fn topics(&self) -> &Topics {
+    pub(crate) fn topics(&self) -> &Arc<Hub> {
         &self.inner.topics
     }
 
@@ -757,7 +759,7 @@ impl Inner {
         self.directory.relay_answers().await;
         (
             handed_over,
-            groups::drain::Leaving::announce(&self.directory).await,
+            groups::drain::Leaving::announce(&self.directory, self.topics.has_subscribers()).await,
         )
     }
 

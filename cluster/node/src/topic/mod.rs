@@ -1,54 +1,39 @@
 //! Publish and subscribe across nodes, with a [`ClusterTopic`].
 
-// Each node with subscribers has a relay actor in the topic's group. A publisher sends one copy to
-// each relay, which publishes it to a local topic.
+// Each node tells all others directly for which topics it has subscribers (`sessions`), because an
+// entry of the directory takes several times the memory of a subscription. A publisher sends one
+// numbered copy to each such node (`audience`), which publishes it to a local topic (`inbox`). A gap in
+// the numbers causes a `Resync`.
 
+mod audience;
+mod drain;
+mod hub;
+mod inbox;
 mod relay;
-mod subscribers;
+mod sessions;
+mod task;
+mod wire;
 
-use std::{
-    any::Any,
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::{fmt, sync::Arc};
 
 use serde::{Serialize, de::DeserializeOwned};
-use tokio::time::{Instant, sleep_until};
-use treewarden_base::sync::MutexExt;
+use treewarden_base::join::join_all;
 use treewarden_runtime::{
-    DeadLetterReason, Published, Recipient, SlowSubscriber, Subscription,
+    DeadLetterReason, Published, Recipient, SlowSubscriber, Subscription, Topic,
     plumbing::guest::{self, Travelling},
 };
 
-use self::{
-    relay::{Relay, Relayed},
-    subscribers::Subscribers,
-};
+pub(crate) use self::hub::{Hub, Limits};
+use self::wire::Body;
 use crate::{
     Node,
-    groups::{Address, ClusterRef, GroupError, TOPIC_BYTES_MAX},
+    groups::GroupError,
     membership::NodeId,
-    node::Preset,
-    remote::{RemoteTell, RemoteTellError},
+    remote::{Packed, RemoteTellError},
 };
 
-const GROUP_PREFIX: &str = "~topic/";
-
-/// The prefix of the group of the relays that have a subscriber with the policy to wait. It is as
-/// long as [`GROUP_PREFIX`].
-const WAITING_PREFIX: &str = "~waits/";
-
-/// How long a publisher waits for the full link to a node on which no subscriber has the policy to
-/// wait. Without any wait, a healthy node would miss most of a burst.
-const STALL_TIMEOUT: Duration = Duration::from_millis(250);
-
-/// The same for long distances, where a new link and its first credit take several round trips.
-const STALL_TIMEOUT_WAN: Duration = Duration::from_secs(3);
-
 /// The maximum length of a topic's name, in bytes.
-pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
+pub const NAME_BYTES_MAX: usize = 193;
 
 /// A publish-subscribe topic whose subscribers are on any node, created by [`Node::topic`]. It
 /// corresponds to Pekko's distributed pub-sub and Phoenix.PubSub, and is cheap to clone.
@@ -56,20 +41,29 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 /// One copy of a message goes to each node that has subscribers. That node passes it to them as a
 /// local [`Topic`](treewarden_runtime::Topic) does, so each subscriber chooses what happens when its mailbox is full.
 ///
+/// A topic has no task, and is freed when it has neither a handle nor a subscriber. A subscription
+/// takes less than 500 bytes on its node, and about 70 on each other node if it is the first of its
+/// topic there.
+///
 /// # Guarantees
 ///
 /// - A subscriber gets a message at most once, and those of one publisher in order.
-/// - A subscription applies to its own node at once, and to others when the directory's update
-///   reaches them. Earlier messages are not replayed.
+/// - A subscription applies to its own node at once, and to others a network delay later. It ends
+///   with its actor, and outlasts a rejoin of any node. Earlier messages are not replayed.
+/// - A subscriber that [asks for it](Subscription::on_resync) gets a notice when its subscription is
+///   in effect, and after each time in which it may have missed messages. That does not cover what a
+///   node publishes while it is down in the subscriber's view, unless that node returns.
 /// - A message is lost if its link or node fails. A node that leaves gracefully first delivers the
 ///   messages that it has published. A subscriber that drains first gets the messages that were
-///   published before its drain began. A full subscriber of its node with the policy
+///   published before its drain began. A full subscriber of its node and topic with the policy
 ///   [`Wait`](SlowSubscriber::Wait) delays them, and so the drain.
-/// - A full subscriber delays publishers only if its policy is [`Wait`](SlowSubscriber::Wait).
+/// - A full subscriber delays only the publishers of its topic, and only if its policy is
+///   [`Wait`](SlowSubscriber::Wait). Another node first sends it one
+///   [window](crate::remote::LinkConfig::window) of messages.
 /// - A node that hangs fills its link. If it has a subscriber with that policy, it then delays
 ///   publishers until it is unreachable. Otherwise it delays them once, for 250 ms, and
 ///   [misses](ClusterPublished::missed) messages until its link has capacity again. A node
-///   whose link takes that long to open counts as hung too. With [`Preset::Wan`], the time is 3
+///   whose link takes that long to open counts as hung too. With [`Preset::Wan`](crate::node::Preset::Wan), the time is 3
 ///   seconds.
 ///
 /// # Examples
@@ -87,10 +81,12 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 /// # async fn main() -> Result<(), Failure> {
 /// # let (a, b) = two_nodes().await?;
 /// let listener = a.system().spawn(Listener);
-/// a.topic::<String>("news")?.subscribe(listener.recipient(), SlowSubscriber::Miss)?;
+/// let (notices, mut resyncs) = tokio::sync::mpsc::channel(1);
+/// let news = a.topic::<String>("news")?;
+/// news.subscribe(listener.recipient(), SlowSubscriber::Miss)?.on_resync(notices.into());
 ///
-/// # until_group_has(&b, "~topic/news", 1).await;
-/// // On another node, once the subscription has reached it:
+/// // The first notice shows that the other nodes know of the subscription.
+/// resyncs.recv().await;
 /// let published = b.topic::<String>("news")?.publish("it works".to_owned()).await;
 /// assert_eq!(published.nodes, 1);
 /// # Ok(())
@@ -98,10 +94,8 @@ pub const NAME_BYTES_MAX: usize = TOPIC_BYTES_MAX - GROUP_PREFIX.len();
 /// ```
 #[doc(alias = "DistributedPubSub", alias = "PubSub")]
 pub struct ClusterTopic<T> {
-    subscribers: Arc<Subscribers<T>>,
-    stall_timeout: Duration,
-    /// The nodes whose links have been full for that timeout, and have taken no copy since.
-    stalled: Arc<Mutex<BTreeSet<NodeId>>>,
+    local: Topic<T>,
+    hub: Arc<Hub>,
 }
 
 /// The result of [`ClusterTopic::publish`].
@@ -136,7 +130,7 @@ pub enum TopicError {
 }
 
 impl Node {
-    /// Returns the cluster-wide topic with this name. It lasts as long as the node.
+    /// Returns the cluster-wide topic with this name. That is cheap enough to do for each message.
     ///
     /// All nodes must use message types with a compatible serde form. A node logs and counts the
     /// messages that it cannot decode.
@@ -152,41 +146,12 @@ impl Node {
             return Err(TopicError::NameLength { bytes: name.len() });
         }
 
-        let other_type = || TopicError::OtherType { name: name.into() };
-        let mut topics = self.topics().running.locked();
-        if let Some(known) = topics.get(name) {
-            let known = known.downcast_ref::<Running<T>>().ok_or_else(other_type)?;
-            return Ok(known.0.clone());
-        }
-
-        // Several nodes can share one system, and each has its own subscribers.
-        let group = format!("{GROUP_PREFIX}{name}");
-        let local = self.system().topic(format!("{group}@{}", self.id()));
-        let local = local.map_err(|_| other_type())?;
-
-        // The relay lasts as long as the node. The caller may have a shorter-lived runtime, or none.
-        let links = self.links().weak().upgrade();
-        let _entered = links.as_ref().map(|links| links.runtime().enter());
-        let relay = Relay(local.clone());
-        let relay = crate::internal::spawn(self.system(), &format!("topic/{name}"), relay);
-        // The drains of the subscribers need the relay, also in a shutdown of the system.
-        relay.leave_stop_to_owner();
-        let subscribers = Arc::new(Subscribers {
-            local,
-            relay,
-            groups: self.groups(),
-            group,
-            waiting_group: format!("{WAITING_PREFIX}{name}"),
-            counts: Mutex::default(),
-        });
-
-        let topic = ClusterTopic {
-            subscribers,
-            stall_timeout: self.topics().stall_timeout,
-            stalled: Arc::default(),
-        };
-        topics.insert(name.to_owned(), Box::new(Running(topic.clone())));
-        Ok(topic)
+        // Several nodes can share one system, and each has its own topics.
+        let hub = self.topics().clone();
+        let local = hub.local.topic(self.system(), name.into());
+        let local = local.map_err(|_| TopicError::OtherType { name: name.into() })?;
+        hub.begin_sessions();
+        Ok(ClusterTopic { local, hub })
     }
 }
 
@@ -194,7 +159,7 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
     /// Returns the name of the topic.
     #[must_use]
     pub fn name(&self) -> &str {
-        name_of(&self.subscribers.group)
+        self.local.name()
     }
 
     /// Subscribes `recipient` to the future messages of all nodes, like
@@ -203,14 +168,18 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
     ///
     /// # Errors
     ///
-    /// Fails if this node has reached its limit of names and group memberships. A topic uses up to
-    /// three memberships on each node, however many subscribers it has there.
+    /// [`GroupError::TooManyEntries`]: this node has subscribers of as many other topics as
+    /// [`directory_entries_max`](crate::NodeConfig::directory_entries_max) allows. Names and groups
+    /// are counted separately.
     pub fn subscribe(
         &self,
         recipient: Recipient<T>,
         slow: SlowSubscriber,
     ) -> Result<Subscription<T>, GroupError> {
-        self.subscribers.add(recipient, slow)
+        self.hub.check_capacity(self.name())?;
+        let subscription = self.local.subscribe(recipient, slow);
+        self.hub.add(&self.local);
+        Ok(subscription)
     }
 
     /// Sends a message to the subscribers of all nodes.
@@ -220,95 +189,47 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
     ///
     /// # Cancel safety
     ///
-    /// If the future is dropped, the nodes and subscribers that are still full miss the message. The
-    /// future can also yield before it serves the local subscribers. If it is dropped then, all of
-    /// them miss the message, although other nodes get it. These misses are not dead letters.
+    /// If the future is dropped after its first delivery, the nodes and subscribers that are still
+    /// full miss the message. They get a [notice](Subscription::on_resync), but no dead letter.
     pub async fn publish(&self, message: T) -> ClusterPublished {
-        let Subscribers { groups, group, .. } = &*self.subscribers;
-        let mut relays = Vec::new();
-        let mut missed = Vec::new();
-        for found in groups.addresses(group) {
-            let error = match groups.reference::<Relayed<T>>(&found) {
-                Some(ClusterRef::Local(_)) => continue,
-                None => RemoteTellError::ShutDown(()),
-                Some(_) if !found.is_reachable => RemoteTellError::Disconnected(()),
-                Some(_) if groups.is_stopped(&found.address) => RemoteTellError::NoReceiver {
-                    message: (),
-                    target: format!("the topic {:?}", self.name()).into(),
-                },
-                Some(ClusterRef::Remote(relay)) => {
-                    relays.push((found.address, relay));
-                    continue;
-                }
-            };
-            missed.push((found.address.node, error));
-        }
+        // No yield separates the nodes, so a cancellation cannot leave one of them out unnoticed.
+        self.local.cooperate().await;
+        let audiences = self.hub.audiences_of(self.name());
+        let message = Body(message);
+        let mut body = (!audiences.is_empty()).then(|| self.encode(&message));
+        let copies = audiences.iter().filter_map(|audience| {
+            let copy = body.as_mut()?.as_mut().map(Packed::take_copy);
+            Some(audience.send(self.name(), copy.map_err(|error| error.clone())))
+        });
+        let locally = async {
+            match self.local.try_publish(message.0) {
+                Ok(published) => published,
+                Err(rest) => rest.await,
+            }
+        };
+        let (sent, local) = tokio::join!(biased; join_all(copies), locally);
 
-        // A tell takes its place in the link's queue when it is created.
-        let stalled_at = Instant::now() + self.stall_timeout;
-        let tells: Vec<_> = (relays.iter())
-            .map(|(_, relay)| relay.tell(Relayed::Publication(message.clone())))
-            .collect();
-        let local = self.subscribers.local.publish(message).await;
-        let mut nodes = 0;
-        for ((address, _), tell) in relays.iter().zip(tells) {
-            match self.finish_tell(tell, address, stalled_at).await {
-                Ok(()) => nodes += 1,
-                Err(error) => missed.push((address.node.clone(), error)),
+        let mut published = ClusterPublished {
+            local,
+            nodes: 0,
+            missed: Vec::new(),
+        };
+        for (audience, result) in audiences.iter().zip(sent) {
+            match result {
+                Ok(is_sent) => published.nodes += usize::from(is_sent),
+                Err(error) => {
+                    self.record_miss(audience.node(), &error);
+                    published.missed.push((audience.node().clone(), error));
+                }
             }
         }
-
-        for (node, error) in &missed {
-            self.record_miss(node, error);
-        }
-        ClusterPublished {
-            local,
-            nodes,
-            missed,
-        }
+        published
     }
 
-    /// Waits until the link has taken a copy, or gives up on that copy.
-    async fn finish_tell(
-        &self,
-        mut tell: RemoteTell<'_, Relayed<T>>,
-        relay: &Address,
-        stalled_at: Instant,
-    ) -> Result<(), RemoteTellError<()>> {
-        tokio::select! {
-            biased;
-            result = &mut tell => result.map_err(|error| error.map(drop))?,
-            error = self.until_given_up(relay, stalled_at) => if tell.cancel().is_some() {
-                return Err(error);
-            },
-        }
-        self.stalled.locked().remove(&relay.node);
-        Ok(())
-    }
-
-    /// Waits as long as a full link to this relay may delay a publisher, and returns the error.
-    async fn until_given_up(&self, relay: &Address, stalled_at: Instant) -> RemoteTellError<()> {
-        let Subscribers {
-            groups,
-            group,
-            waiting_group,
-            ..
-        } = &*self.subscribers;
-        if groups.is_member(waiting_group, relay) {
-            groups.until_unreachable(group, &relay.node).await;
-            return RemoteTellError::Disconnected(());
-        }
-
-        if !self.stalled.locked().contains(&relay.node) {
-            sleep_until(stalled_at).await;
-
-            // A stalled node that has failed never takes a copy again, so it is forgotten here.
-            let members = groups.addresses(group);
-            let mut stalled = self.stalled.locked();
-            stalled.retain(|node| members.iter().any(|found| found.address.node == *node));
-            stalled.insert(relay.node.clone());
-        }
-        RemoteTellError::Full(())
+    fn encode(&self, message: &Body<T>) -> Result<Packed, RemoteTellError<()>> {
+        let links = self.hub.links.upgrade();
+        let links = links.ok_or(RemoteTellError::ShutDown(()))?;
+        Packed::new(&links, message, None).map_err(|error| RemoteTellError::from_encode((), error))
     }
 
     fn record_miss(&self, node: &NodeId, error: &RemoteTellError<()>) {
@@ -321,7 +242,7 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
         let reason = DeadLetterReason::SlowSubscriber;
         let message = None::<T>;
         guest::discard(
-            self.subscribers.relay.system(),
+            &self.hub.system,
             path,
             message,
             Travelling::default(),
@@ -333,48 +254,14 @@ impl<T: Clone + Serialize + DeserializeOwned + Send + 'static> ClusterTopic<T> {
 impl<T> Clone for ClusterTopic<T> {
     fn clone(&self) -> Self {
         Self {
-            subscribers: self.subscribers.clone(),
-            stall_timeout: self.stall_timeout,
-            stalled: self.stalled.clone(),
+            local: self.local.clone(),
+            hub: self.hub.clone(),
         }
     }
 }
 
 impl<T> fmt::Debug for ClusterTopic<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = name_of(&self.subscribers.group);
-        write!(f, "ClusterTopic({name})")
-    }
-}
-
-fn name_of(group: &str) -> &str {
-    &group[GROUP_PREFIX.len()..]
-}
-
-/// The topics of a node.
-pub(crate) struct Topics {
-    /// The [`Running`] of each name.
-    running: Mutex<BTreeMap<String, Box<dyn Any + Send>>>,
-    stall_timeout: Duration,
-}
-
-impl Topics {
-    pub(crate) fn new(preset: Preset) -> Self {
-        Self {
-            running: Mutex::default(),
-            stall_timeout: match preset {
-                Preset::Wan => STALL_TIMEOUT_WAN,
-                _ => STALL_TIMEOUT,
-            },
-        }
-    }
-}
-
-/// Drains the relay of a topic when its node is dropped. The subscribers can outlive the node.
-struct Running<T: Send + 'static>(ClusterTopic<T>);
-
-impl<T: Send + 'static> Drop for Running<T> {
-    fn drop(&mut self) {
-        self.0.subscribers.relay.drain();
+        write!(f, "Cluster{:?}", self.local)
     }
 }

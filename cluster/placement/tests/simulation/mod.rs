@@ -55,6 +55,7 @@ mod routes;
 mod scale;
 mod stop_order;
 mod tallies;
+mod topic_gaps;
 mod topics;
 mod trees;
 mod warnings;

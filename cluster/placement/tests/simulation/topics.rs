@@ -145,8 +145,6 @@ fn each_node_with_subscribers_gets_one_copy() {
         subscription.unsubscribe();
     }
 
-    // A node notices with the next copy that it has no subscribers.
-    publish(&mut cluster, &numbers(1));
     cluster.run_for(SECOND);
     assert_eq!(publish(&mut cluster, &numbers(1)).nodes, 0);
 
@@ -318,6 +316,7 @@ fn invalid_names_types_and_messages_are_reported() {
     assert!(matches!(error, RemoteTellError::TooLarge { .. }), "{error}");
 
     cluster.inspect(0, |program| {
+        let _in_use = program.node.topic::<String>(NEWS).unwrap();
         let error = |name: &str| program.node.topic::<u64>(name).unwrap_err();
         assert_eq!(error(NEWS), TopicError::OtherType { name: NEWS.into() });
         assert_eq!(error(""), TopicError::NameLength { bytes: 0 });

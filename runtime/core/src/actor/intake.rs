@@ -15,7 +15,6 @@ use std::{
 
 use tokio::sync::Notify;
 
-use crate::AddressState;
 use crate::actor::{cell::lifecycle::Input, host::Hosted, reference::ActorRef};
 
 /// Holds each drain of an address until [`release`](Self::release) is called or this is dropped.
@@ -35,12 +34,13 @@ pub(crate) struct Signal {
 impl Intake {
     /// Attaches an intake to an address.
     pub fn attach<M: Send + 'static>(actor: &ActorRef<M>) -> Self {
+        Self::attach_to(actor.cell.clone())
+    }
+
+    pub(crate) fn attach_to(address: Arc<dyn Hosted>) -> Self {
         let signal = Arc::new(Signal::default());
-        actor.cell.core.add_intake(signal.clone());
-        Self {
-            address: actor.cell.clone(),
-            signal,
-        }
+        address.core().add_intake(signal.clone());
+        Self { address, signal }
     }
 
     /// Waits until a drain or an incarnation has begun, a restart has ended a drain, or the host has
@@ -56,8 +56,7 @@ impl Intake {
 
     /// Returns whether the mailbox refuses messages, or is about to.
     pub fn is_stopped(&self) -> bool {
-        let core = self.address.core();
-        core.is_draining() || core.state() == AddressState::Stopped
+        self.address.core().is_stopped()
     }
 
     /// Returns whether messages are queued in the mailbox.

@@ -5,8 +5,11 @@ use std::{any::TypeId, fmt, future::Future, pin::Pin, sync::Arc};
 use tokio::sync::mpsc;
 
 use crate::{
-    actor::{intake::Intake, monitor::Monitor, reference::ActorRef},
-    message::error::TellError,
+    actor::{host::Hosted, reference::ActorRef},
+    message::{
+        envelope::{Envelope, MessageContext, ReservationGuard},
+        error::TellError,
+    },
 };
 
 /// A type-erased receiver of `T`, such as an actor whose messages convert from that type.
@@ -39,8 +42,14 @@ trait Receive<T>: Send + Sync {
         TypeId::of::<()>()
     }
 
-    fn attach_intake(&self) -> Option<(Intake, Monitor)> {
+    /// Returns the address of the target, if that is a local actor.
+    fn hosted(&self) -> Option<Arc<dyn Hosted>> {
         None
+    }
+
+    /// Queues a message beyond the capacity. Returns it unless the target is a local actor.
+    fn tell_reserved(&self, message: T, slot: ReservationGuard) -> Option<(T, ReservationGuard)> {
+        Some((message, slot))
     }
 }
 
@@ -81,8 +90,16 @@ where
         self.actor.is_gone()
     }
 
-    fn attach_intake(&self) -> Option<(Intake, Monitor)> {
-        Some((Intake::attach(&self.actor), self.actor.monitor()))
+    fn hosted(&self) -> Option<Arc<dyn Hosted>> {
+        Some(self.actor.cell.clone())
+    }
+
+    fn tell_reserved(&self, message: T, slot: ReservationGuard) -> Option<(T, ReservationGuard)> {
+        let mut context = MessageContext::new();
+        context.reservation = Some(slot);
+        // A closed mailbox refuses it. The message is no user's, so it is no dead letter.
+        let _ = (self.actor.cell.queue).force_push(Envelope::with((self.wrap)(message), context));
+        None
     }
 }
 
@@ -198,13 +215,6 @@ impl<T: Send + 'static> Recipient<T> {
         self.target.is_gone()
     }
 
-    /// If the target is a local actor, attaches an intake to it, and monitors it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn attach_intake(&self) -> Option<(Intake, Monitor)> {
-        self.target.attach_intake()
-    }
-
     /// The path of the actor behind it.
     pub fn path(&self) -> Arc<str> {
         self.target.path()
@@ -212,6 +222,20 @@ impl<T: Send + 'static> Recipient<T> {
 }
 
 impl<T> Recipient<T> {
+    /// Returns the address of the target, if that is a local actor.
+    pub(crate) fn hosted(&self) -> Option<Arc<dyn Hosted>> {
+        self.target.hosted()
+    }
+
+    /// Queues a message beyond the capacity. Returns it unless the target is a local actor.
+    pub(crate) fn tell_reserved(
+        &self,
+        message: T,
+        slot: ReservationGuard,
+    ) -> Option<(T, ReservationGuard)> {
+        self.target.tell_reserved(message, slot)
+    }
+
     /// Returns the key under which a topic keeps this recipient.
     #[doc(hidden)]
     #[must_use]

@@ -17,7 +17,7 @@ use crate::{
         action::Actions, health::HealthChecks, metric::Metrics, protection::Protections,
         setup::Setups,
     },
-    system::{groups::Groups, registry::Registry, topics::Topics},
+    system::{groups::Groups, registry::Registry},
 };
 
 /// The default limit on abandoned handlers that are still running.
@@ -113,7 +113,7 @@ impl SystemBuilder {
                 dead_letters: DeadLetters::new(),
                 registry: Registry::default(),
                 groups: Groups::default(),
-                topics: Topics::default(),
+                topics: Arc::default(),
                 protections: Protections::default(),
                 metrics: Metrics::default(),
                 health: HealthChecks::default(),

@@ -75,7 +75,7 @@ pub(crate) struct Inner {
     dead_letters: DeadLetters,
     registry: Registry,
     groups: Groups,
-    topics: Topics,
+    topics: Arc<Topics>,
     protections: Protections,
     metrics: Metrics,
     health: HealthChecks,
@@ -197,7 +197,7 @@ impl System {
         &self.inner.event_sink
     }
 
-    pub(crate) fn topics(&self) -> &Topics {
+    pub(crate) fn topics(&self) -> &Arc<Topics> {
         &self.inner.topics
     }
 

@@ -8,4 +8,5 @@ mod children;
 mod members;
 mod meter;
 mod routing;
+mod topics;
 mod waiters;

@@ -228,6 +228,8 @@ impl Scaling {
             assert!(self.run.cluster.now < deadline, "the topic misses a node");
         }
 
+        self.newsroom.check_visitors(&mut self.run.cluster);
+
         // An ask can still meet the last fault, such as a link that is about to close.
         let mut unanswered: Vec<_> = (0..KEYS).map(Route::Key).collect();
         while !unanswered.is_empty() {
@@ -294,6 +296,34 @@ fn key_has_one_holder_while_the_cluster_scales_and_fails() {
         );
         let may_lose = scaling.run.plan.severity == Severity::Fatal;
         violations.extend(scaling.newsroom.violations(may_lose));
+        assert!(violations.is_empty(), "{}", violations.join("\n"));
+    });
+}
+
+#[test]
+fn subscriber_gets_each_message_or_a_later_notice() {
+    for_seeds(3, |seed| {
+        let mut scaling = Scaling::new(seed);
+        scaling.run.cluster.founds = true;
+        (0..3).for_each(|machine| scaling.start(machine));
+        scaling.until_joined();
+
+        // Unlike the loss of a node, a broken link causes a notice only if it has lost a message.
+        for _ in 0..3 {
+            scaling.run.run_below(3 * SECOND);
+            let machine = scaling.random_machine();
+            scaling.run.cluster.stall_links(machine, true);
+            scaling.run.run_below(3 * SECOND);
+            let mut sockets = scaling.run.cluster.sockets();
+            sockets.retain(|_| scaling.random().below(3) == 0);
+            scaling.run.cluster.reset(&sockets);
+            scaling.run.cluster.run_for(SECOND / 10);
+            scaling.run.cluster.stall_links(machine, false);
+            scaling.newsroom.check_visitors(&mut scaling.run.cluster);
+        }
+
+        let may_lose = true;
+        let violations = scaling.newsroom.violations(may_lose);
         assert!(violations.is_empty(), "{}", violations.join("\n"));
     });
 }

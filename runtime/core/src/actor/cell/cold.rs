@@ -27,6 +27,7 @@ use treewarden_base::sync::MutexExt;
 
 use super::{
     Core, command, finish,
+    followers::{Followed, Follower, Followers},
     lifecycle::{Input, Phase},
     moving::StopCause,
     stream_gate::StreamGate,
@@ -70,6 +71,8 @@ pub(super) mod mark {
     pub(super) const HAS_WORK_QUEUE: u16 = 1 << 10;
     /// The address has had a stream.
     pub(super) const HAS_STREAM: u16 = 1 << 11;
+    /// The address has had a subscription to a topic.
+    pub(super) const HAS_FOLLOWER: u16 = 1 << 12;
 }
 
 /// See the [module](self). Every supervised address has this state, so the fields that few of them
@@ -81,6 +84,8 @@ pub(super) struct ColdState {
     observer: Option<Arc<dyn Observer>>,
     last_exit: Option<LastExit>,
     timers: Option<Arc<dyn Timers>>,
+    /// They are not in the second box, which is larger than a subscription.
+    followers: Option<Box<Followers>>,
     colder: Option<Box<ColderState>>,
 }
 
@@ -95,7 +100,7 @@ struct ColderState {
     /// It exists if the current incarnation has attached a stream.
     stream_gate: Option<Arc<StreamGate>>,
     /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor,
-    /// and for each subscription to a cluster topic.
+    /// and one for the cluster topics of a node during a drain.
     intakes: Vec<Arc<intake::Signal>>,
     /// The work queues from which any incarnation has taken items.
     work_queues: Vec<Arc<QueueStatus>>,
@@ -395,6 +400,10 @@ impl Core {
     }
 
     pub(super) fn report_dead_letter(&self, reason: crate::DeadLetterReason) {
+        use crate::DeadLetterReason::{DroppedNewest, DroppedOldest, OverShare, Shed};
+        if let DroppedNewest | DroppedOldest | OverShare | Shed = reason {
+            self.tell_followers(Followed::Dropped);
+        }
         if let Some(observer) = self.observer() {
             observer.on_dead_letter(reason);
         }
@@ -704,6 +713,11 @@ impl Core {
         StashGuard(cold)
     }
 
+    /// Returns whether the mailbox refuses messages, or is about to.
+    pub(crate) fn is_stopped(&self) -> bool {
+        self.is_draining() || self.state() == AddressState::Stopped
+    }
+
     pub(crate) fn add_intake(&self, signal: Arc<intake::Signal>) {
         self.make_cold().colder().intakes.push(signal);
         self.marks.fetch_or(mark::HAS_INTAKE, Ordering::SeqCst);
@@ -727,6 +741,9 @@ impl Core {
 
     /// Requests a drain that waits for the intakes, and returns `false` if there are none.
     pub(super) fn hold_drain(&self, drain: Input) -> bool {
+        if !self.is_draining() {
+            self.tell_followers(Followed::Draining);
+        }
         if !self.is_marked(mark::HAS_INTAKE) {
             return false;
         }
@@ -750,11 +767,46 @@ impl Core {
 
     #[inline]
     pub(crate) fn notify_intakes(&self) {
+        self.tell_followers(Followed::Changed);
         if self.is_marked(mark::HAS_INTAKE) {
             let intakes = self.make_cold().colder().intakes.clone();
             intakes
                 .iter()
                 .for_each(|signal| signal.changed.notify_one());
+        }
+    }
+
+    /// Reports the events of the address to `follower`, until that has ended.
+    pub(crate) fn add_follower(&self, follower: Arc<dyn Follower>) {
+        let mut cold = self.make_cold();
+        cold.followers.get_or_insert_default().add(follower.clone());
+        self.marks.fetch_or(mark::HAS_FOLLOWER, Ordering::SeqCst);
+        drop(cold);
+
+        // The follower has missed the events so far.
+        follower.tell(if self.is_closed() {
+            Followed::Gone
+        } else {
+            Followed::Changed
+        });
+    }
+
+    pub(crate) fn note_follower_end(&self) {
+        let mut cold = self.make_cold();
+        let ended = cold.followers.as_mut().map(|all| all.note_end());
+        cold.followers.take_if(|followers| followers.all.is_empty());
+        drop(cold);
+        drop(ended);
+    }
+
+    #[inline]
+    pub(super) fn tell_followers(&self, event: Followed) {
+        if self.is_marked(mark::HAS_FOLLOWER) {
+            std::hint::cold_path();
+            let followers = self.make_cold().followers.as_ref().map(|it| it.all.clone());
+            for follower in followers.unwrap_or_default() {
+                follower.tell(event);
+            }
         }
     }
 
@@ -848,6 +900,7 @@ impl Core {
     pub(super) fn tell_gone(&self) {
         self.state.store(super::CLOSED, Ordering::SeqCst);
         if self.is_marked(mark::MADE) {
+            self.tell_followers(Followed::Gone);
             self.tell_watchers(&MonitorEvent::Gone {
                 reason: self.last_exit().unwrap_or(ExitReason::Shutdown),
                 missed: 0,

@@ -9,6 +9,7 @@
 //! | `moving` | passing unhandled messages to another address |
 //! | `guarded` | polling user code, with kill checks, panic handling and the actor's scope |
 //! | `cold` | rarely used state: watchers, an observer, resources, a stash |
+//! | `followers` | the subscriptions to topics, which follow the life of the address |
 //! | `address` | the task of an address, and the memory that an idle actor frees |
 //! | `detached` | an address without a task, for a guest |
 //! | `run` | the lifecycle of an address: a sequence of incarnations |
@@ -65,6 +66,7 @@ mod cold;
 pub(crate) mod command;
 pub(crate) mod detached;
 pub(crate) mod finish;
+pub(crate) mod followers;
 pub(crate) mod guarded;
 mod handling;
 mod injected;

@@ -196,6 +196,9 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
         let core = &self.cell.core;
         core.set_state(AddressState::Running);
         core.notify_intakes();
+        if core.incarnation() > 1 {
+            core.tell_followers(super::followers::Followed::Restarted);
+        }
         core.report_at_rest(Life::Started {
             incarnation: core.incarnation(),
         });

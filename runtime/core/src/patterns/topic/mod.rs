@@ -6,23 +6,26 @@
 
 mod cleanup;
 mod offer;
+mod shared;
+mod status;
 mod subscribers;
 mod wait;
 
-use std::any::{TypeId, type_name};
-use std::collections::VecDeque;
+use std::any::type_name;
 use std::fmt;
-use std::sync::{Arc, Mutex, atomic::Ordering};
+use std::pin::Pin;
+use std::sync::{Arc, atomic::Ordering};
 
 use treewarden_base::sync::MutexExt;
 
-use self::offer::{Offer, Queued};
-use self::subscribers::{Subscriber, Subscribers};
+use self::shared::Shared;
+pub use self::status::Resync;
+use self::subscribers::Subscriber;
 use crate::actor::recipient::Recipient;
 use crate::base::criticality::Criticality;
 use crate::message::coop::cooperate;
 use crate::system::registry::LookupError;
-use crate::system::{System, topics::Named};
+use crate::system::{System, topics::Demand};
 use crate::{base::dead_letter_reason::DeadLetterReason, message::dead_letter::DeadLetter};
 
 /// This many deliveries count as one message toward the publisher's cooperative budget.
@@ -45,6 +48,9 @@ pub enum SlowSubscriber {
 
 /// A publish-subscribe topic for messages of type `T`. Clones are the same topic.
 ///
+/// A topic has no task, and is freed when it has neither a handle nor a subscriber. A program can
+/// therefore have one for each room or document.
+///
 /// ```
 /// # use treewarden_runtime::{Actor, Context, Failure, SlowSubscriber, System};
 /// # struct Listener;
@@ -65,16 +71,12 @@ pub enum SlowSubscriber {
 /// ```
 #[doc(alias = "OutputPort", alias = "PubSub")]
 pub struct Topic<T> {
-    inner: Arc<Inner<T>>,
+    inner: Arc<Shared<T>>,
     system: System,
 }
 
-struct Inner<T> {
-    name: Arc<str>,
-    subscribers: Mutex<Subscribers<T>>,
-    /// The publishes that have yielded before they reached all subscribers, oldest first.
-    passes: Mutex<VecDeque<Arc<dyn Queued<T>>>>,
-}
+/// The rest of a publish that has to wait.
+type Publishing = Pin<Box<dyn Future<Output = Published> + Send>>;
 
 /// The result of publishing a message.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -95,8 +97,8 @@ impl<T: Clone + Send + 'static> Topic<T> {
         &self.inner.name
     }
 
-    /// Subscribes `recipient` to future messages. A recipient that is gone is unsubscribed
-    /// automatically, at the latest by the next publish.
+    /// Subscribes `recipient` to future messages. The subscription ends with its actor. That of a
+    /// closed channel ends at the latest with the next publish.
     ///
     /// The subscription of an actor belongs to its address, and lasts through restarts. If an equal
     /// recipient is already subscribed, the new subscription and its policy replace the earlier ones,
@@ -131,13 +133,15 @@ impl<T: Clone + Send + 'static> Topic<T> {
     /// With more than 4096 subscribers, a background task does that work in slices. A full
     /// subscriber that gets capacity before this task reaches it still receives the message.
     pub async fn publish(&self, message: T) -> Published {
-        cooperate(1 + self.subscribers() / DELIVERIES_PER_MESSAGE).await;
+        self.cooperate().await;
+        self.publish_now(message).await
+    }
 
+    async fn publish_now(&self, message: T) -> Published {
         // The first pass never waits, so that a slow subscriber does not delay the others.
-        let offer = self.offer(&message);
-        let offered = match offer {
-            Offer::Finished(offered) => offered,
-            Offer::Sliced(sliced) => sliced.finish().await,
+        let offered = match self.offer_whole(&message) {
+            Some(offered) => offered,
+            None => self.offer_in_slices(message.clone()).finish().await,
         };
         if offered.full.is_empty() {
             return offered.published;
@@ -145,8 +149,47 @@ impl<T: Clone + Send + 'static> Topic<T> {
         self.wait_for_full(offered, message).await
     }
 
+    /// Counts a publish toward the caller's cooperative budget.
+    #[doc(hidden)]
+    pub async fn cooperate(&self) {
+        cooperate(1 + self.subscribers() / DELIVERIES_PER_MESSAGE).await;
+    }
+
+    /// Publishes without yielding, or returns a future that does the rest.
+    #[doc(hidden)]
+    pub fn try_publish(&self, message: T) -> Result<Published, Publishing> {
+        let offered = match self.offer_whole(&message) {
+            Some(offered) if offered.full.is_empty() => return Ok(offered.published),
+            offered => offered,
+        };
+        let topic = self.clone();
+        Err(Box::pin(async move {
+            match offered {
+                Some(offered) => topic.wait_for_full(offered, message).await,
+                None => topic.publish_now(message).await,
+            }
+        }))
+    }
+
+    /// Returns `None` if there is no subscriber.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn demand(&self) -> Option<Demand> {
+        self.inner.subscribers.locked().demand()
+    }
+
+    /// Tells all subscribers that they may have missed messages.
+    #[doc(hidden)]
+    pub fn resync(&self) {
+        let subscribers = self.inner.subscribers.locked();
+        let all = Vec::from_iter(subscribers.all().map(|it| it.status.clone()));
+        drop(subscribers);
+        all.iter().for_each(|status| status.resync());
+    }
+
     fn miss(&self, subscriber: &Subscriber<T>) {
         subscriber.status.missed.fetch_add(1, Ordering::Relaxed);
+        subscriber.status.resync();
         let reason = DeadLetterReason::SlowSubscriber;
         let criticality = Criticality::default();
         let letter = || DeadLetter {
@@ -161,45 +204,6 @@ impl<T: Clone + Send + 'static> Topic<T> {
     }
 }
 
-impl<T: Send + 'static> Inner<T> {
-    /// Adds a subscriber. It occasionally removes ended ones, because the next publish may be a long
-    /// time away.
-    fn add(self: &Arc<Self>, recipient: Recipient<T>, slow: SlowSubscriber) -> Subscription<T> {
-        let mut subscribers = self.subscribers.locked();
-        let gone = subscribers.remove_gone();
-        let subscriber = subscribers.add(recipient, slow);
-        let generation = subscriber.status.generation();
-        drop(subscribers);
-
-        subscriber.status.wake_replaced();
-        for subscriber in gone {
-            subscriber.status.end();
-        }
-        Subscription {
-            topic: self.clone(),
-            subscriber,
-            generation,
-        }
-    }
-}
-
-impl<T> Inner<T> {
-    fn remove(&self, subscriber: &Subscriber<T>) -> bool {
-        let removed = self.subscribers.locked().remove(subscriber.number);
-        subscriber.status.end();
-        removed.is_some()
-    }
-}
-
-impl<T> Clone for Topic<T> {
-    fn clone(&self) -> Self {
-        Self {
-            inner: self.inner.clone(),
-            system: self.system.clone(),
-        }
-    }
-}
-
 impl<T> fmt::Debug for Topic<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Topic({})", self.inner.name)
@@ -208,9 +212,9 @@ impl<T> fmt::Debug for Topic<T> {
 
 /// A subscription to a topic. Dropping it does not end the subscription.
 pub struct Subscription<T> {
-    topic: Arc<Inner<T>>,
+    topic: Arc<Shared<T>>,
     subscriber: Subscriber<T>,
-    generation: u64,
+    generation: u32,
 }
 
 impl<T> Subscription<T> {
@@ -218,23 +222,48 @@ impl<T> Subscription<T> {
     /// messages are still handled, and publishers stop waiting for this subscriber.
     pub fn unsubscribe(&self) -> bool {
         let Subscriber { number, status, .. } = &self.subscriber;
-        let mut subscribers = self.topic.subscribers.locked();
-        if status.generation() != self.generation {
-            return false;
-        }
-        let removed = subscribers.remove(*number);
-        drop(subscribers);
-
-        status.end();
-        removed.is_some()
+        let is_current = || status.generation() == self.generation;
+        self.topic.remove_if(*number, is_current)
     }
 
-    /// Resolves when the subscription has ended or was replaced.
-    #[doc(hidden)]
-    pub fn ended(&self) -> impl Future<Output = ()> + use<T> {
-        let status = self.subscriber.status.clone();
-        let generation = self.generation;
-        async move { status.ended_or_replaced(generation).await }
+    /// Sends a [`Resync`] to `recipient` whenever the subscriber may lack messages, so that it can
+    /// fetch the state that they describe. The recipient is usually another method of the same actor.
+    ///
+    /// The first notice arrives as soon as the subscription is in effect. In a cluster, that is when
+    /// all nodes that respond know of it. A subscriber that fetches the state at each notice therefore
+    /// misses no update. Further notices follow these gaps:
+    ///
+    /// - The subscriber's mailbox was full, or has dropped any message by its own policy.
+    /// - The subscriber was restarted.
+    /// - A publish was cancelled while it waited for the subscriber.
+    /// - In a cluster, a link has lost messages, a node is down, or a node has learned of the
+    ///   subscription late. All subscribers of the node then get a notice, at most once a second.
+    ///
+    /// A notice follows the messages before its gap, and does not need capacity in a mailbox. Several
+    /// gaps can share a notice, and a notice does not prove a gap. The fetched state may already
+    /// contain the next messages, so give both a version if applying a message twice does harm.
+    ///
+    /// ```
+    /// # use treewarden_runtime::{Failure, SlowSubscriber, System};
+    /// # use tokio::sync::mpsc::channel;
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Failure> {
+    /// let scores = System::new("demo").topic::<u32>("scores")?;
+    /// let (updates, _unread) = channel(1);
+    /// let (notices, mut resyncs) = channel(1);
+    /// scores.subscribe(updates.into(), SlowSubscriber::Miss).on_resync(notices.into());
+    /// assert!(resyncs.recv().await.is_some()); // Fetch the first state.
+    ///
+    /// scores.publish(1).await;
+    /// scores.publish(2).await; // The channel is full.
+    /// assert!(resyncs.recv().await.is_some()); // Fetch it again.
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn on_resync(self, recipient: Recipient<Resync>) -> Self {
+        let status = &self.subscriber.status;
+        status.set_resync(self.generation, recipient);
+        self
     }
 
     /// How many messages this subscriber missed, including under the subscriptions that this one
@@ -255,7 +284,7 @@ impl<T> fmt::Debug for Subscription<T> {
 }
 
 impl System {
-    /// The topic with this name; it is made if there is none.
+    /// Returns the topic with this name, and creates it if there is none.
     ///
     /// # Errors
     ///
@@ -264,29 +293,6 @@ impl System {
         &self,
         name: impl Into<Arc<str>>,
     ) -> Result<Topic<T>, LookupError> {
-        let name = name.into();
-        let mut topics = self.topics().topics.write(&name);
-        let named = topics.entry(name.clone()).or_insert_with(|| Named {
-            topic: Box::new(Arc::new(Inner::<T> {
-                name: name.clone(),
-                subscribers: Mutex::new(Subscribers::new()),
-                passes: Mutex::default(),
-            })),
-            type_id: TypeId::of::<T>(),
-            message_type: type_name::<T>(),
-        });
-
-        // The name may already belong to a topic of another type.
-        match named.topic.downcast_ref::<Arc<Inner<T>>>() {
-            Some(inner) if named.type_id == TypeId::of::<T>() => Ok(Topic {
-                inner: inner.clone(),
-                system: self.clone(),
-            }),
-            _ => Err(LookupError::OtherType {
-                name,
-                expected: type_name::<T>(),
-                found: named.message_type,
-            }),
-        }
+        self.topics().topic(self, name.into())
     }
 }

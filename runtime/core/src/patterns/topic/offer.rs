@@ -22,13 +22,27 @@ pub(super) const WHOLE_MAX: usize = 4096;
 
 /// The number of subscribers after which a larger publish yields. A single-threaded runtime polls
 /// 61 tasks before it returns to its main future, so the woken tasks never pile up.
-pub(super) const SLICE: usize = PAGE as usize;
+pub(super) const SLICE: usize = PAGE;
 
 /// The result of a pass.
 pub(super) struct Offered<T> {
     pub(super) published: Published,
     /// The subscribers for which the publisher has to wait.
-    pub(super) full: Vec<Subscriber<T>>,
+    pub(super) full: Vec<Owed<T>>,
+}
+
+/// A full subscriber that is still to get a message. If the publish is dropped, it gets a notice.
+pub(super) struct Owed<T> {
+    pub(super) subscriber: Subscriber<T>,
+    pub(super) is_settled: bool,
+}
+
+impl<T> Drop for Owed<T> {
+    fn drop(&mut self) {
+        if !self.is_settled {
+            self.subscriber.status.resync();
+        }
+    }
 }
 
 impl<T> Default for Offered<T> {
@@ -61,15 +75,9 @@ impl<T: Clone + Send + 'static> Pass<T> {
     fn advance(&mut self, topic: &Topic<T>, message: &T, count: usize) {
         let mut visited = 0;
         while visited < count && !self.numbers.is_empty() {
-            let page = topic
-                .inner
-                .subscribers
-                .locked()
-                .page_from(self.numbers.start);
-            let Some((page, next_number)) = page else {
-                self.numbers.start = self.numbers.end;
-                return;
-            };
+            let subscribers = topic.inner.subscribers.locked();
+            let (page, next_number) = subscribers.page_from(self.numbers.start);
+            drop(subscribers);
 
             let end = self.numbers.end;
             for subscriber in page.iter().take_while(|subscriber| subscriber.number < end) {
@@ -84,12 +92,17 @@ impl<T: Clone + Send + 'static> Pass<T> {
         let Offered { published, full } = &mut self.offered;
         match (subscriber.recipient.try_tell(message), subscriber.slow) {
             (Ok(()), _) => published.delivered += 1,
-            (Err(TellError::Full(())), SlowSubscriber::Wait) => full.push(subscriber.clone()),
+            (Err(TellError::Full(())), SlowSubscriber::Wait) => full.push(Owed {
+                subscriber: subscriber.clone(),
+                is_settled: false,
+            }),
             // A subscriber that is gone never returns. A stopped one may be started again, so it
             // stays subscribed and only misses this message.
             (Err(TellError::Gone(())), _)
             | (Err(TellError::Full(())), SlowSubscriber::Unsubscribe) => {
-                topic.inner.remove(subscriber);
+                if topic.inner.remove(subscriber.number) {
+                    subscriber.status.send_notice(true);
+                }
                 published.unsubscribed += 1;
                 topic.miss(subscriber);
             }
@@ -137,35 +150,38 @@ pub(super) struct Sliced<'a, T: Clone + Send + 'static> {
     own: Arc<Mutex<QueuedPass<T>>>,
 }
 
-/// A pass that has begun.
-pub(super) enum Offer<'a, T: Clone + Send + 'static> {
-    Finished(Offered<T>),
-    Sliced(Sliced<'a, T>),
-}
-
 impl<T: Clone + Send + 'static> Topic<T> {
-    /// Begins to offer a message to the present subscribers.
-    pub(super) fn offer(&self, message: &T) -> Offer<'_, T> {
-        let subscribers = self.inner.subscribers.locked();
-        let is_small = subscribers.count() <= WHOLE_MAX;
-        let mut pass = Pass {
-            numbers: 0..subscribers.next_number(),
-            offered: Offered::default(),
-        };
-        drop(subscribers);
-
-        if is_small && self.inner.passes.locked().is_empty() {
-            pass.advance(self, message, usize::MAX);
-            return Offer::Finished(pass.offered);
+    /// Offers a message to all subscribers at once. Returns `None` if they are too many, or if that
+    /// would overtake an earlier pass.
+    pub(super) fn offer_whole(&self, message: &T) -> Option<Offered<T>> {
+        let (mut pass, count) = self.new_pass();
+        if count > WHOLE_MAX || !self.inner.passes.locked().is_empty() {
+            return None;
         }
+        pass.advance(self, message, usize::MAX);
+        Some(pass.offered)
+    }
+
+    /// Queues a pass over the present subscribers.
+    pub(super) fn offer_in_slices(&self, message: T) -> Sliced<'_, T> {
         let own = Arc::new(Mutex::new(QueuedPass {
-            pass,
-            message: message.clone(),
+            pass: self.new_pass().0,
+            message,
             span: Span::current(),
             panic: None,
         }));
         self.inner.passes.locked().push_back(own.clone());
-        Offer::Sliced(Sliced { topic: self, own })
+        Sliced { topic: self, own }
+    }
+
+    /// Returns a pass over the present subscribers, and their number.
+    fn new_pass(&self) -> (Pass<T>, usize) {
+        let subscribers = self.inner.subscribers.locked();
+        let pass = Pass {
+            numbers: 0..subscribers.next_number(),
+            offered: Offered::default(),
+        };
+        (pass, subscribers.count())
     }
 
     /// Advances the oldest pass by a slice, unless another publisher is advancing it.

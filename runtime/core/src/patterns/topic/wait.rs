@@ -7,22 +7,21 @@ use std::task::Poll;
 use std::{mem, vec};
 
 use super::cleanup::clean_up;
-use super::offer::{Offered, SLICE, WHOLE_MAX};
-use super::subscribers::Subscriber;
+use super::offer::{Offered, Owed, SLICE, WHOLE_MAX};
 use super::{Published, Topic};
 use crate::message::error::TellError;
 use crate::patterns::router::FanOut;
 
 /// The result of a tell to a full subscriber.
 struct Waited<T> {
-    subscriber: Subscriber<T>,
+    owed: Owed<T>,
     /// `None` if the subscription has ended first.
     told: Option<Result<(), TellError<()>>>,
 }
 
 /// The waits of one publish. Dropping it withdraws them.
 struct Waits<T: Send + 'static, A: Send + 'static> {
-    untold: vec::IntoIter<Subscriber<T>>,
+    untold: vec::IntoIter<Owed<T>>,
     tells: FanOut<(), A>,
 }
 
@@ -50,7 +49,7 @@ impl<T: Clone + Send + 'static> Topic<T> {
 
         poll_fn(move |cx| {
             let Waits { untold, tells } = &mut waits;
-            let unstarted = untold.map(|subscriber| ((), tell(subscriber, message.clone())));
+            let unstarted = untold.map(|owed| ((), tell(owed, message.clone())));
             let polled = tells.poll(cx, unstarted, |(), waited| {
                 self.count(waited, &mut published);
                 ControlFlow::Continue(())
@@ -60,34 +59,36 @@ impl<T: Clone + Send + 'static> Topic<T> {
         .await
     }
 
-    fn count(&self, Waited { subscriber, told }: Waited<T>, published: &mut Published) {
+    fn count(&self, Waited { mut owed, told }: Waited<T>, published: &mut Published) {
+        owed.is_settled = true;
+        let subscriber = &owed.subscriber;
         match told {
             // It counts nowhere, like a subscriber that has left before the first pass.
             None => {}
             Some(Ok(())) => published.delivered += 1,
             Some(Err(TellError::Gone(()))) => {
-                self.inner.remove(&subscriber);
+                self.inner.remove(subscriber.number);
                 published.unsubscribed += 1;
-                self.miss(&subscriber);
+                self.miss(subscriber);
             }
             Some(Err(_)) => {
                 published.missed += 1;
-                self.miss(&subscriber);
+                self.miss(subscriber);
             }
         }
     }
 }
 
 /// Tells a subscriber, and waits for capacity until its subscription ends.
-async fn tell<T: Send + 'static>(subscriber: Subscriber<T>, message: T) -> Waited<T> {
+async fn tell<T: Send + 'static>(owed: Owed<T>, message: T) -> Waited<T> {
     let told = {
-        let mut telling = subscriber.recipient.tell(message);
-        let mut ended = pin!(subscriber.status.ended());
+        let mut telling = owed.subscriber.recipient.tell(message);
+        let mut ended = pin!(owed.subscriber.status.ended());
         poll_fn(|cx| match telling.as_mut().poll(cx) {
             Poll::Ready(told) => Poll::Ready(Some(told)),
             Poll::Pending => ended.as_mut().poll(cx).map(|()| None),
         })
         .await
     };
-    Waited { subscriber, told }
+    Waited { owed, told }
 }

@@ -1,0 +1,98 @@
+//! The drains of subscribers, which wait for the messages that any node has published before.
+//!
+//! The actors that begin to drain together form a batch, which needs one exchange with each node,
+//! however many topics they have.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, Weak},
+};
+
+use tokio::time::Instant;
+use treewarden_base::sync::MutexExt;
+use treewarden_runtime::plumbing::Intake;
+
+use super::{hub::Hub, wire::DELIVERIES};
+use crate::groups::drain::until_overdue;
+
+/// The intake and the topics of each actor. Dropping an intake lets its drain continue.
+type Batch = Mutex<BTreeMap<usize, (Arc<Intake>, Vec<Arc<str>>)>>;
+
+#[derive(Default)]
+pub(super) struct Drains {
+    /// The batch that has not begun its exchange. Its task owns it, so it ends with the runtime.
+    open: Mutex<Weak<Batch>>,
+    turn: tokio::sync::Mutex<()>,
+}
+
+impl Hub {
+    pub(super) fn hold_drain(
+        self: Arc<Self>,
+        topic: &Arc<str>,
+        actor: usize,
+        hold: &dyn Fn() -> Intake,
+    ) {
+        let mut open = self.drains.open.locked();
+        let known = open.upgrade();
+        let is_new = known.is_none();
+        let batch = known.unwrap_or_default();
+        *open = Arc::downgrade(&batch);
+
+        let mut actors = batch.locked();
+        let (_, topics) = actors
+            .entry(actor)
+            .or_insert_with(|| (Arc::new(hold()), Vec::new()));
+        topics.push(topic.clone());
+        drop(actors);
+        drop(open);
+
+        if is_new {
+            self.detach(self.clone().complete_drains(batch));
+        }
+    }
+
+    /// Only the wait for other nodes is limited here, and the shutdown timeout limits the rest.
+    async fn complete_drains(self: Arc<Self>, batch: Arc<Batch>) {
+        let began = Instant::now();
+        let turn = self.drains.turn.lock().await;
+        *self.drains.open.locked() = Weak::new();
+        let actors = std::mem::take(&mut *batch.locked());
+
+        let is_busy = || actors.values().any(|(intake, _)| intake.has_messages());
+        tokio::select! {
+            biased;
+            () = self.flush() => {}
+            () = until_overdue(began, is_busy) => tracing::warn!(
+                subscribers = actors.len(),
+                "subscribers stop although messages may be on their way: another node does not \
+                 respond"
+            ),
+        }
+        drop(turn);
+
+        for (intake, topics) in actors.into_values() {
+            for topic in topics {
+                let intake = intake.clone();
+                self.after_backlog(&topic, move || drop(intake));
+            }
+        }
+    }
+
+    /// Waits until the publishers know which subscribers have stopped, and their messages are here.
+    async fn flush(&self) {
+        let version = self.subscribed.locked().sessions.version;
+        loop {
+            let progressed = self.progressed.notified();
+            if self
+                .subscribed
+                .locked()
+                .sessions
+                .is_known_to_reachable(version)
+            {
+                break;
+            }
+            progressed.await;
+        }
+        self.groups.flush_tells(DELIVERIES).await;
+    }
+}
