@@ -175,14 +175,17 @@ async fn costs_on_three_nodes(size: usize) -> Vec<usize> {
 #[test]
 fn cost_on_three_nodes_is_linear() {
     alone("cost_on_three_nodes_is_linear", async || {
-        let small = costs_on_three_nodes(500).await;
+        let small = costs_on_three_nodes(250).await;
         let large = costs_on_three_nodes(2000).await;
-        println!("{small:?} bytes for 500 topics, and {large:?} for 2,000");
+        println!("{small:?} bytes for 250 topics, and {large:?} for 2,000");
+
+        // Linear work grows 8 times, and quadratic work 64 times. The cost of a notice varies by a factor
+        // of about two between runs.
         assert!(
             small
                 .iter()
                 .zip(large)
-                .all(|(small, large)| large < 6 * small)
+                .all(|(small, large)| large < 24 * small)
         );
     });
 }
