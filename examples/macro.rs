@@ -1,6 +1,6 @@
 //! The counter of `hello`, written as methods. The macro generates the enum, the dispatch and a typed client.
 //!
-//! Run `cargo run -p treewarden-examples --example macro`.
+//! Run `cargo run -p basics --example macro`.
 
 use std::time::Duration;
 

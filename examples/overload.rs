@@ -1,7 +1,7 @@
 //! A service that gets ten times the load it can handle, and keeps serving. It refuses or sheds the rest, least
 //! critical first.
 //!
-//! Run `cargo run -p treewarden-examples --example overload`. Time is simulated, so two seconds of load take only a moment.
+//! Run `cargo run -p basics --example overload`. Time is simulated, so two seconds of load take only a moment.
 
 use std::time::Duration;
 

@@ -9,9 +9,9 @@ use std::thread;
 use std::time::Duration;
 
 use axum::{Router, routing::get};
+use order_service::web::{Farewell, serve};
 use treewarden::prelude::*;
 use treewarden::supervisor::terminated;
-use treewarden_examples::web::{Farewell, serve};
 use treewarden_test_support::{DEADLINE, this_test, until_blocking};
 
 /// Set in the process that runs the service.

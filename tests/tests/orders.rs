@@ -347,10 +347,7 @@ fn kill_repeatedly(shop: &mut Deployment, some_orders: &dyn Fn()) {
 
 #[test]
 fn books_balance_in_a_directory_despite_kills() {
-    sell_during(
-        Deployment::single(&built("examples/orders"), None),
-        kill_repeatedly,
-    );
+    sell_during(Deployment::single(&built("orders"), None), kill_repeatedly);
 }
 
 #[test]
@@ -358,14 +355,14 @@ fn books_balance_on_postgres_despite_kills() {
     let Some(server) = Server::shared() else {
         return;
     };
-    let shop = Deployment::single(&built("examples/orders"), Some((server, "orders_example")));
+    let shop = Deployment::single(&built("orders"), Some((server, "orders_example")));
     sell_during(shop, kill_repeatedly);
 }
 
 #[test]
 fn books_balance_on_a_cluster_despite_kills_and_range_moves() {
     sell_during(
-        Deployment::cluster(&built("examples/orders")),
+        Deployment::cluster(&built("orders")),
         |shop, some_orders| {
             for (round, key) in ('1'..='3').cycle().take(soak(1, 12)).enumerate() {
                 shop.press(key);

@@ -3,8 +3,8 @@
 use std::process::Command;
 use std::time::Duration;
 
-use treewarden_examples::transfers::nodes::{self, Nodes};
-use treewarden_examples::transfers::{Outcome, account, node};
+use transfers::nodes::{self, Nodes};
+use transfers::{Outcome, account, node};
 use treewarden_test_support::{TempDir, soak, temp_dir, until_blocking};
 
 /// Holds the arguments of a node, whose process is this test binary.

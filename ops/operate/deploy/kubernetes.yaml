@@ -1,6 +1,6 @@
 # A durable Treewarden cluster of three nodes (consensus, volumes and sharding) for Kubernetes 1.27
 # or later. It passes the `restricted` Pod Security Standard. The program that reads this
-# configuration is examples/durable.rs; docs/operations/deployment.md explains both.
+# configuration is examples/durable/src/main.rs; docs/operations/deployment.md explains both.
 #
 # Replace `shop`, the image and the sizes. Then create the secrets once, in bash, and apply the file.
 # The private key of the CA, certs/ca-key.pem, stays out of the cluster.

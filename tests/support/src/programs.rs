@@ -1,7 +1,7 @@
 //! Programs that other packages of the workspace build.
 
 /// Returns the path of a program in the build directory, such as `treewarden` or
-/// `examples/orders`.
+/// `examples/macro`.
 ///
 /// Cargo builds these programs together with the tests, unless the command selects one package or
 /// one test target. This function never starts Cargo, so that no compiler runs beside the tests.

@@ -11,7 +11,7 @@ async fn answer_is_streamed_again_after_its_owner_is_killed() {
     let Some(page) = Browser::start(800).await else {
         return;
     };
-    let cluster = Cluster::of(&[&built("examples/assistant")]);
+    let cluster = Cluster::of(&[&built("assistant")]);
     let mut nodes = [0, 1, 2].map(|node| cluster.start(node));
     nodes.iter().for_each(until_ready);
     let owner = owner("chats demo/1/1", &nodes[0]);

@@ -9,8 +9,8 @@ fn example(file: &str) -> String {
 #[test]
 fn examples_of_app_stay_short() {
     assert!(example("counter/src/main.rs").lines().count() <= 40);
-    assert!(example("transfers/account.rs").lines().count() <= 60);
-    let orders = example("orders/main.rs");
+    assert!(example("transfers/src/account.rs").lines().count() <= 60);
+    let orders = example("orders/src/main.rs");
     let setup = orders.lines().skip_while(|line| !line.starts_with("use "));
     assert!(setup.filter(|line| !line.is_empty()).count() <= 30);
 }
@@ -28,7 +28,7 @@ fn programs_of_the_readme_match_their_examples() {
 #[test]
 fn index_links_to_every_example() {
     let index = example("README.md");
-    let not_examples = ["Cargo.toml", "README.md", "basics", "lib.rs", "tests"];
+    let not_examples = ["README.md", "basics"];
     for entry in std::fs::read_dir(root().join("examples")).unwrap() {
         let name = entry.unwrap().file_name().into_string().unwrap();
         let is_linked = [")", "/"]

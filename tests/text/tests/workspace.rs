@@ -104,6 +104,7 @@ fn demonstrations_build_only_what_they_use() {
     for (package, unused) in [
         ("hello", "treewarden-operate"),
         ("basics", "treewarden-cluster"),
+        ("adopting", "treewarden-cluster"),
         ("service", "treewarden-persistence"),
         ("chat", "treewarden-app"),
         ("chat", "treewarden-consensus"),

@@ -55,7 +55,7 @@ impl Orders {
             format!("TREEWARDEN__DATA_DIR={}", dir.path().display()),
             format!("TREEWARDEN__LISTEN={api}"),
             format!("TREEWARDEN__OPERATE={probes}"),
-            built("examples/orders"),
+            built("orders"),
         ];
         let process = Run::start("env", command);
         until_async("it is ready", async || {

@@ -69,7 +69,7 @@ impl Kubelet {
         certs::write(&plan).expect("certificates are issued");
 
         // Another user may have no access to the build directory.
-        let built = treewarden_test_support::built("examples/durable");
+        let built = treewarden_test_support::built("durable");
         let image = root.path().join("image");
         if fs::hard_link(&built, &image).is_err() {
             fs::copy(&built, &image).expect("the program is copied");

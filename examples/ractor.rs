@@ -1,9 +1,8 @@
 //! Unchanged ractor actors and a ractor `Factory` in a supervision tree, beside a Treewarden actor.
-//! Two of them panic on purpose, which also prints their reports to standard error. In your own
-//! program, import from `treewarden::prelude`, with the feature `ractor`.
+//! Two of them panic on purpose, which also prints their reports to standard error.
 //!
 //! ```text
-//! $ cargo run -p treewarden-supervisor --features ractor --example ractor
+//! $ cargo run -p basics --example ractor --features ractor
 //! the greeter panics, and one_for_one restarts it alone:
 //!   /app/greeter restarted
 //! the parser panics, and one_for_all restarts its group:
@@ -21,8 +20,8 @@ use ractor::factory::{
     worker_builder,
 };
 use ractor::{Actor as _, ActorCell, ActorProcessingErr, SpawnErr, registry};
-use treewarden_runtime::{Actor, ActorRef, Context, Failure, Reply, System};
-use treewarden_supervisor::{Child, Report, Restart, Supervisor};
+use treewarden::runtime::{Actor, ActorRef, Context, Failure, Reply, System};
+use treewarden::supervisor::{Child, Report, Restart, Supervisor};
 
 /// A ractor actor that panics at each message.
 struct Fragile;

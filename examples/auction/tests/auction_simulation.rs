@@ -1,6 +1,6 @@
 //! The example `auction` in virtual time. `operations::auction` tests its page.
 
-#[path = "../auction/src"]
+#[path = "../src"]
 mod example {
     pub(crate) mod appraisal;
     pub(crate) mod auction;
@@ -110,8 +110,8 @@ fn example_has_at_most_30_lines_of_glue() {
             .filter(|line| line.starts_with(' ') && !line.trim().starts_with("//"))
             .count()
     };
-    let market = include_str!("../auction/src/market.rs");
-    let http = include_str!("../auction/src/http.rs");
+    let market = include_str!("../src/market.rs");
+    let http = include_str!("../src/http.rs");
     let glue = bodies(market, "fn build", "}") + bodies(http, "fn events", "impl");
     assert!(glue <= 30, "{glue}");
 }

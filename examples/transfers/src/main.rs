@@ -2,7 +2,7 @@
 //! that the total stays exact.
 //!
 //! ```text
-//! cargo run --release -p treewarden-examples --example transfers -- --help
+//! cargo run --release -p transfers -- --help
 //! ```
 //!
 //! It starts five processes on loopback with the default configuration. Three of them are voters of
@@ -25,9 +25,9 @@ use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use lexopt::prelude::*;
+use transfers::nodes::{self, Nodes};
+use transfers::{Outcome, account, node};
 use treewarden_base::random::{Random, fresh_seed};
-use treewarden_examples::transfers::nodes::{self, Nodes};
-use treewarden_examples::transfers::{Outcome, account, node};
 
 const HELP: &str = "\
 transfers: moves money between accounts while their nodes are killed, drained and added

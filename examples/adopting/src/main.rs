@@ -3,17 +3,17 @@
 //! explains each step.
 //!
 //! ```sh
-//! cargo run -p treewarden-examples --example adopting            # with a tree
-//! cargo run -p treewarden-examples --example adopting -- before  # on tokio alone
+//! cargo run -p adopting            # with a tree
+//! cargo run -p adopting -- before  # on tokio alone
 //! ```
 //!
 //! The database fails after five seconds and recovers after ten. Ctrl-C stops the service.
 
 use std::time::Duration;
 
+use adopting::{after, before, shop::Db};
 use tokio::{net::TcpListener, time::sleep};
 use treewarden::{prelude::*, supervisor::terminated};
-use treewarden_examples::adopting::{after, before, shop::Db};
 
 #[tokio::main]
 async fn main() -> Result<(), Failure> {

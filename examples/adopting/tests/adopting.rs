@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use adopting::{after, before, shop::Db};
 use tokio::net::TcpListener;
 use tokio::time::sleep;
-use treewarden_examples::adopting::{after, before, shop::Db};
 
 /// Runs the service with a one-minute database outage. Returns the number of price reads, and
 /// whether the mail server was closed.

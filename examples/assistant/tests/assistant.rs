@@ -1,6 +1,6 @@
 //! The example `assistant` under random faults. `operations::assistant` tests its page.
 
-#[path = "../assistant"]
+#[path = "../src"]
 mod example {
     pub(crate) mod chat;
     pub(crate) mod model;
