@@ -1,4 +1,4 @@
-//! A persistent entity, and checks that work with any storage. `tests/tests/postgres` includes this
+//! A persistent entity, and checks that work with any storage. `tests/e2e/tests/postgres` includes this
 //! file too.
 
 use std::net::SocketAddr;

@@ -569,7 +569,7 @@ async fn query_of_the_guide_returns_the_history_of_an_entity() {
     for (key, cents) in [(7_u32, 5), (77, 1), (7, 9)] {
         bank.node(0).accounts.of(key).receive(cents).await.unwrap();
     }
-    let guide = "../docs/guides/postgresql.md";
+    let guide = "../../docs/guides/postgresql.md";
     let guide = std::fs::read_to_string(guide).unwrap();
     let query = guide
         .split("```")

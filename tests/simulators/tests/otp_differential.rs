@@ -3,11 +3,11 @@
 //!
 //! OTP's `supervisor.erl` is taken from the installation (Debian: `erlang-src`) and compiled as a
 //! temporary copy, with another name and a virtual clock. Its children are processes of
-//! `tests/otp/tw_driver.erl`. Time passes in whole seconds, and the shutdown timeouts of stubborn
+//! `tests/simulators/otp/tw_driver.erl`. Time passes in whole seconds, and the shutdown timeouts of stubborn
 //! children are scaled down to milliseconds.
 //!
 //! This test replays traces that were recorded from OTP, and `cargo e2e otp::` uses OTP itself. The
-//! traces are in `tests/otp/recorded.txt`, which `TREEWARDEN_BLESS=1` regenerates.
+//! traces are in `tests/simulators/otp/recorded.txt`, which `TREEWARDEN_BLESS=1` regenerates.
 //!
 //! [Planted bugs](../../planted/run) verify that the comparison detects mistakes.
 //!
@@ -18,7 +18,7 @@ use std::path::Path;
 
 use treewarden_test_simulators::supervision::{difference, generate, machine, otp};
 
-const RECORDED: &str = "../otp/recorded.txt";
+const RECORDED: &str = "otp/recorded.txt";
 const RECORDED_SCRIPTS: u64 = 150;
 
 #[test]

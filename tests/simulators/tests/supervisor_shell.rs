@@ -49,7 +49,7 @@ fn random_scripts_agree_with_the_machine() {
 
 #[test]
 fn recorded_traces_of_otp_agree() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../otp/recorded.txt");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("otp/recorded.txt");
     let recorded = std::fs::read_to_string(&path).expect("the recording is there");
     let cases: Vec<_> = recorded
         .split("== ")

@@ -137,8 +137,8 @@ fn only_end_to_end_tests_can_be_skipped() {
     let exempt = [
         "examples/gamedays",
         "examples/loyalty",
-        "tests",
         "tests/book",
+        "tests/e2e",
         "tests/growth",
         "tests/support",
         // This check names what it searches for.

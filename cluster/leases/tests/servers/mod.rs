@@ -1,4 +1,4 @@
-//! Leases from mocks of Consul and Kubernetes. `tests/tests/leases` uses real servers.
+//! Leases from mocks of Consul and Kubernetes. `tests/e2e/tests/leases` uses real servers.
 
 /// Implements the methods of `Subject` that all mocks share.
 macro_rules! is_a_mock {

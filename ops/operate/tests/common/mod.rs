@@ -1,6 +1,6 @@
 //! Shared test helpers: a service to observe, and a minimal HTTP client.
 //!
-//! `tests/tests/operate` includes this file too.
+//! `tests/e2e/tests/operate` includes this file too.
 #![allow(dead_code, reason = "each tier of tests uses only some of them")]
 
 pub(crate) mod histories;

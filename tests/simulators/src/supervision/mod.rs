@@ -5,7 +5,7 @@
 //! and exits of children in order, and the replies to calls. If the supervisor is idle, it also
 //! lists the children and their counts. The three traces can be compared line by line.
 //!
-//! - [`otp`] runs OTP, with the driver in `tests/otp/tw_driver.erl`.
+//! - [`otp`] runs OTP, with the driver in `tests/simulators/otp/tw_driver.erl`.
 //! - [`machine`] runs the state machine in virtual time.
 //! - [`stage`] runs the complete supervisor on tokio in paused time.
 //!

@@ -57,7 +57,7 @@ impl Erlang {
             .replace("supervisor:format_log", "tw_supervisor:format_log");
         fs::write(folder.path().join("tw_supervisor.erl"), source)
             .expect("the folder for temporary files can be written");
-        let driver = Path::new(env!("CARGO_MANIFEST_DIR")).join("../otp/tw_driver.erl");
+        let driver = Path::new(env!("CARGO_MANIFEST_DIR")).join("otp/tw_driver.erl");
         fs::copy(driver, folder.path().join("tw_driver.erl")).expect("the driver can be copied");
         let compiled = Command::new("erlc")
             .arg("-I")

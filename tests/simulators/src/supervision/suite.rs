@@ -1,11 +1,11 @@
-//! Reads `tests/otp/suite.txt`, which has the scripts of OTP's `supervisor_SUITE` with their traces.
+//! Reads `tests/simulators/otp/suite.txt`, which has the scripts of OTP's `supervisor_SUITE` with their traces.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 /// Returns the path of the file.
 pub fn path() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../otp/suite.txt")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("otp/suite.txt")
 }
 
 /// One case of the suite.

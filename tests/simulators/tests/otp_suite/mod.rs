@@ -1,6 +1,6 @@
 //! The cases of OTP's own suite for its supervisor (`supervisor_SUITE`), under their names.
 //!
-//! Cases that can be scripted are in `tests/otp/suite.txt`, each script with its expected trace.
+//! Cases that can be scripted are in `tests/simulators/otp/suite.txt`, each script with its expected trace.
 //! The state machine, running supervisors and, if Erlang is installed, OTP itself
 //! ([`otp_itself_agrees`]) must all produce that trace. The file marks the cases that are not run
 //! against OTP. The ignored test `bless` rewrites the traces from the state machine.

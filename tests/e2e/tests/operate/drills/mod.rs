@@ -17,14 +17,14 @@ use crate::operate::common::read;
 /// The files that contain drills. Drills that need certificates, stores or faults are next to the
 /// code that sets those up.
 const FILES: [&str; 10] = [
-    "tests/tests/operate/drills/commands.rs",
-    "tests/tests/operate/drills/database.rs",
-    "tests/tests/operate/drills/deliveries.rs",
-    "tests/tests/operate/drills/health.rs",
-    "tests/tests/operate/drills/stores.rs",
-    "tests/tests/operate/drills/replication.rs",
-    "tests/tests/operate/drills/alerts.rs",
-    "tests/tests/operate/drills/findings.rs",
+    "tests/e2e/tests/operate/drills/commands.rs",
+    "tests/e2e/tests/operate/drills/database.rs",
+    "tests/e2e/tests/operate/drills/deliveries.rs",
+    "tests/e2e/tests/operate/drills/health.rs",
+    "tests/e2e/tests/operate/drills/stores.rs",
+    "tests/e2e/tests/operate/drills/replication.rs",
+    "tests/e2e/tests/operate/drills/alerts.rs",
+    "tests/e2e/tests/operate/drills/findings.rs",
     "cli/tests/operate.rs",
     "ops/chaos/tests/faults.rs",
 ];

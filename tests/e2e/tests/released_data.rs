@@ -41,7 +41,8 @@ fn unpack_app(deployment: Deployment) -> Vec<TempDir> {
 
 fn unpack_of(releases: &[&str], samples: &[&str]) -> Vec<TempDir> {
     let unpack_release = |release: &&str| {
-        let data = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("released/{release}/data"));
+        let data =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../released/{release}/data"));
         let dir = temp_dir();
         for sample in samples {
             let file = File::open(data.join(format!("{sample}.tar.gz"))).unwrap();

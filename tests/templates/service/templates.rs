@@ -1,10 +1,10 @@
 //! The tests of the services that `treewarden new` writes.
 
-#[path = "../../cli/template/cluster/tests/service.rs"]
+#[path = "../../../cli/template/cluster/tests/service.rs"]
 mod cluster;
-#[path = "../../cli/template/durable/tests/service.rs"]
+#[path = "../../../cli/template/durable/tests/service.rs"]
 mod durable;
-#[path = "../../cli/template/tests/service.rs"]
+#[path = "../../../cli/template/tests/service.rs"]
 mod plain;
 
 use axum::body::Body;

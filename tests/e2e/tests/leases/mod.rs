@@ -1,7 +1,7 @@
 //! Leases from PostgreSQL, etcd and ZooKeeper. `.ci/kubernetes-and-consul` runs the module `real`.
 
 mod etcd;
-#[path = "../../../cluster/leases/tests/servers/fixture/mod.rs"]
+#[path = "../../../../cluster/leases/tests/servers/fixture/mod.rs"]
 mod fixture;
 mod postgres;
 mod real;

@@ -1,6 +1,6 @@
 //! Sharded entities whose stores are in PostgreSQL.
 
-#[path = "../../../cluster/sharding/tests/ledger.rs"]
+#[path = "../../../../cluster/sharding/tests/ledger.rs"]
 mod ledger;
 
 use treewarden_persistence::storage::Postgres;

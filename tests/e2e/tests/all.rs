@@ -2,7 +2,7 @@
 //! them, and `.config/nextest.toml` limits how many run at once.
 #![cfg(target_os = "linux")]
 
-#[path = "../app/e2e/mod.rs"]
+#[path = "../../app/e2e/mod.rs"]
 mod app;
 mod consensus;
 mod dual_stack;

@@ -17,7 +17,7 @@ pub(crate) mod rolling_restart;
 mod scrape;
 mod server;
 mod service;
-#[path = "../../../ops/operate/tests/common/mod.rs"]
+#[path = "../../../../ops/operate/tests/common/mod.rs"]
 mod shared;
 mod token;
 

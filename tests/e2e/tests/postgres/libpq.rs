@@ -10,7 +10,7 @@ use treewarden_test_support::{TempDir, free_port, skip, temp_dir};
 
 use self::Outcome::{Encrypted, Plain, Refused};
 
-const SCRIPT: &str = include_str!("../../../state/postgres/src/tests/certificates/create.sh");
+const SCRIPT: &str = include_str!("../../../../state/postgres/src/tests/certificates/create.sh");
 
 /// Returns a directory with `NAME.crt` and `NAME.key` for each certificate of the script.
 fn create_certificates() -> Option<TempDir> {

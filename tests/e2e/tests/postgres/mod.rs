@@ -15,7 +15,7 @@ mod proxy;
 mod readers;
 mod refusals;
 #[allow(dead_code)]
-#[path = "../../../state/persistence/tests/rows/fixture/mod.rs"]
+#[path = "../../../../state/persistence/tests/rows/fixture/mod.rs"]
 mod row_fixture;
 mod rows;
 mod sharding;
