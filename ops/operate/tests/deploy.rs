@@ -1,5 +1,5 @@
 //! Checks the files in `ops/operate/deploy` and `ops/operate/dashboards` without Kubernetes and
-//! Grafana. `.ci/kubernetes-and-consul` validates the manifest with a real server.
+//! Grafana. `.ci/steps/kubernetes-and-consul` validates the manifest with a real server.
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -1,4 +1,4 @@
-//! A node with rooms under load, for `.ci/identical-nodes`.
+//! A node with rooms under load, for `.ci/steps/identical-nodes`.
 //!
 //! It prints `ready` when it can call rooms, and its counts when it has stopped. After the line
 //! `sweep` on its standard input, it calls all rooms and prints `swept`. After any other line, it

@@ -1,4 +1,4 @@
-//! Leases from PostgreSQL, etcd and ZooKeeper. `.ci/kubernetes-and-consul` runs the module `real`.
+//! Leases from PostgreSQL, etcd and ZooKeeper. `.ci/steps/kubernetes-and-consul` runs the module `real`.
 
 mod etcd;
 #[path = "../../../../cluster/leases/tests/servers/fixture/mod.rs"]

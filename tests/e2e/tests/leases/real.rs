@@ -1,4 +1,4 @@
-//! A real Consul and a real kube-apiserver. `.ci/kubernetes-and-consul` installs both and runs
+//! A real Consul and a real kube-apiserver. `.ci/steps/kubernetes-and-consul` installs both and runs
 //! these tests, which take minutes because Consul's shortest TTL is 10 seconds.
 
 use std::path::Path;
@@ -19,7 +19,8 @@ use treewarden_test_support::free_port;
 use treewarden_test_support::process::{Process, quoted};
 
 fn variable(name: &str) -> String {
-    std::env::var(name).unwrap_or_else(|_| panic!("{name} is set by .ci/kubernetes-and-consul"))
+    std::env::var(name)
+        .unwrap_or_else(|_| panic!("{name} is set by .ci/steps/kubernetes-and-consul"))
 }
 
 async fn output(command: &mut Command) -> String {
@@ -114,13 +115,13 @@ impl Subject for ConsulAgent {
 }
 
 #[tokio::test]
-#[ignore = "it needs Consul: run .ci/kubernetes-and-consul"]
+#[ignore = "it needs Consul: run .ci/steps/kubernetes-and-consul"]
 async fn consul_conforms() {
     conformance::run(&ConsulAgent::start(None).await).await;
 }
 
 #[tokio::test]
-#[ignore = "it needs Consul: run .ci/kubernetes-and-consul"]
+#[ignore = "it needs Consul: run .ci/steps/kubernetes-and-consul"]
 async fn longest_consul_lease_outlasts_the_departure_of_its_agent() {
     let server = ConsulAgent::start(None).await;
     let agent = ConsulAgent::start(Some(&server)).await;
@@ -185,7 +186,7 @@ impl Subject for ApiServer {
 }
 
 #[tokio::test]
-#[ignore = "it needs kube-apiserver: run .ci/kubernetes-and-consul"]
+#[ignore = "it needs kube-apiserver: run .ci/steps/kubernetes-and-consul"]
 async fn kubernetes_conforms() {
     conformance::run(&ApiServer).await;
 }

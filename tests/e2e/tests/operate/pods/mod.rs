@@ -52,7 +52,7 @@ async fn pod_without_peers_starts_and_is_live_but_not_ready() {
 }
 
 #[tokio::test]
-#[ignore = "three nodes need about a minute and a core: run .ci/kubernetes-and-consul pods"]
+#[ignore = "three nodes need about a minute and a core: run .ci/steps/kubernetes-and-consul pods"]
 async fn three_pods_keep_their_data_through_a_rolling_update() {
     let mut kubelet = Kubelet::new();
     let mut pods = Vec::new();
