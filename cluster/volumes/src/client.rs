@@ -101,8 +101,8 @@ impl Shared {
     /// otherwise the leader, as far as it is known.
     fn first(&self, volume: u16, call: &Call) -> Option<String> {
         if let Call::Read { seen, .. } = *call
-            && self.hosted(volume).is_some_and(|hosted| {
-                hosted.replica.applied() >= seen && !hosted.replica.has_stalled()
+            && self.local_replica(volume).is_some_and(|present| {
+                present.replica.applied() >= seen && !present.replica.has_stalled()
             })
         {
             return Some(self.node.id().name.to_string());
@@ -112,7 +112,7 @@ impl Shared {
 
     /// Returns the node that leads according to the replica on this node.
     fn elected(&self, volume: u16) -> Option<String> {
-        self.node_of(volume, self.hosted(volume)?.replica.leader()?)
+        self.node_of(volume, self.local_replica(volume)?.replica.leader()?)
     }
 
     /// Waits until `node` is unreachable, or until another node has replaced the leader `before`. A

@@ -50,10 +50,10 @@ fn replica_problems(shared: &Shared, local: &LocalReplicas) -> Vec<HealthProblem
             // The volume has no assignment yet, or its Raft group has not been bootstrapped.
             _ => waiting += 1,
         }
-        if let Some(hosted) = shared.hosted(volume) {
-            errors.extend(hosted.replica.stopped());
-            stalled += usize::from(hosted.replica.has_stalled());
-            damaged += hosted.replica.blocks().damaged();
+        if let Some(present) = shared.local_replica(volume) {
+            errors.extend(present.replica.stopped());
+            stalled += usize::from(present.replica.has_stalled());
+            damaged += present.replica.blocks().damaged();
         }
     }
 

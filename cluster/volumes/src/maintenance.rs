@@ -13,7 +13,7 @@ use treewarden_base::task;
 use treewarden_runtime::{Action, Failure, Severity, System, SystemEvent};
 
 use crate::files::checksums::BLOCK;
-use crate::shared::{HostedReplica, LocalReplicas, Shared};
+use crate::shared::{LocalReplica, LocalReplicas, Shared};
 use crate::table::Stage;
 use crate::{report, set_aside};
 
@@ -50,7 +50,7 @@ async fn repair(shared: &Shared, local: &LocalReplicas) -> Infallible {
     loop {
         let replicas = local.replicas.locked().clone();
         let mut restored = 0;
-        for (volume, HostedReplica { replica, .. }) in replicas {
+        for (volume, LocalReplica { replica, .. }) in replicas {
             let cursor = cursors.entry(volume).or_default();
             restored += replica.repair_round(cursor).await as u64;
             publish(shared, volume, replica.blocks().take_changes());
@@ -99,7 +99,7 @@ pub(crate) async fn scrub(shared: &Shared, rate: u64) -> u64 {
     for volume in 0..shared.expected_volumes() {
         let mut cursor = (0, 0);
         // The replica is looked up for each round, because it may move to another node.
-        while let Some(HostedReplica { replica, .. }) = shared.hosted(volume) {
+        while let Some(LocalReplica { replica, .. }) = shared.local_replica(volume) {
             let bytes = replica.scrub_round(&mut cursor).await;
             drop(replica);
             if bytes == 0 {

@@ -113,8 +113,8 @@ impl ReplicaCounts {
 
         // A replica that failed to open is counted by the leader of its volume.
         let silent_max = 2 * shared.config.timing.election.1;
-        for hosted in local.replicas.locked().values() {
-            let replica = &hosted.replica;
+        for present in local.replicas.locked().values() {
+            let replica = &present.replica;
             counts.open += 1;
             counts.led += usize::from(replica.leads());
             counts.degraded += usize::from(replica.is_degraded(silent_max));

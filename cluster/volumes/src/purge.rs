@@ -135,8 +135,8 @@ async fn check_no_old_replicas(shared: &Shared) -> Result<(), String> {
         listed.map_err(|error| format!("failed to list the volumes directory: {error}"))?;
     for ((volume, group), path) in replicas {
         if shared
-            .hosted(volume)
-            .is_none_or(|hosted| hosted.group != group)
+            .local_replica(volume)
+            .is_none_or(|present| present.group != group)
         {
             return Err(format!(
                 "{} has a replica that is not in use; retry, and delete the directory if it remains",
@@ -159,7 +159,7 @@ fn has_data(replica: &Path) -> bool {
 }
 
 async fn replica(shared: &Shared, volume: u16, index: u64) -> Result<(), String> {
-    let Some(hosted) = shared.hosted(volume) else {
+    let Some(present) = shared.local_replica(volume) else {
         let me = shared.node.id().name.to_string();
         let assigned = shared.assignment(volume);
         return if assigned
@@ -170,7 +170,7 @@ async fn replica(shared: &Shared, volume: u16, index: u64) -> Result<(), String>
             Ok(())
         };
     };
-    match tokio::time::timeout(REPLICA_TIMEOUT, hosted.replica.purge(index)).await {
+    match tokio::time::timeout(REPLICA_TIMEOUT, present.replica.purge(index)).await {
         Ok(purged) => purged.map_err(|error| format!("volume {volume}: {error:#}")),
         Err(_) => Err(format!("the replica of volume {volume} did not catch up")),
     }

@@ -50,7 +50,7 @@ pub(crate) struct Shared {
 pub(crate) struct LocalReplicas {
     pub(crate) id: u64,
     pub(crate) store: Store,
-    pub(crate) replicas: Mutex<BTreeMap<u16, HostedReplica>>,
+    pub(crate) replicas: Mutex<BTreeMap<u16, LocalReplica>>,
     /// Why replicas that this node should have were not opened.
     pub(crate) unopened: Mutex<BTreeMap<u16, String>>,
     /// Whether the node has read the assignment table. Until then, it is no candidate for replicas.
@@ -63,7 +63,7 @@ pub(crate) struct LocalReplicas {
 }
 
 #[derive(Clone)]
-pub(crate) struct HostedReplica {
+pub(crate) struct LocalReplica {
     pub(crate) group: u64,
     pub(crate) replica: Replica<TokioRuntime>,
 }
@@ -131,7 +131,7 @@ impl Shared {
         table.get(&volume)?.0.node(id).map(str::to_owned)
     }
 
-    pub(crate) fn hosted(&self, volume: u16) -> Option<HostedReplica> {
+    pub(crate) fn local_replica(&self, volume: u16) -> Option<LocalReplica> {
         self.local()?.replicas.locked().get(&volume).cloned()
     }
 
@@ -189,7 +189,7 @@ impl Shared {
         let replicas = local.replicas.locked();
         let led = replicas
             .iter()
-            .filter(|(_, hosted)| hosted.replica.leads_a_majority(silent_max));
+            .filter(|(_, present)| present.replica.leads_a_majority(silent_max));
         Some(Greeting {
             leads: led.map(|(volume, _)| *volume).collect(),
             id: local.id,
@@ -206,8 +206,8 @@ impl Shared {
         };
         let replicas = local.replicas.locked().clone();
         let mut statuses = Vec::new();
-        for (volume, hosted) in replicas {
-            statuses.push(async move { (volume, hosted.replica.status().await) });
+        for (volume, present) in replicas {
+            statuses.push(async move { (volume, present.replica.status().await) });
         }
         join_all(statuses).await
     }
@@ -216,7 +216,7 @@ impl Shared {
     pub(crate) async fn serve(&self, volume: u16, call: Call) -> Result<Served, NotServed> {
         let stage = self.table.borrow().get(&volume).map(|known| known.0.stage);
         let has_started = stage.is_some_and(|stage| stage != Stage::New);
-        let Some(HostedReplica { replica, .. }) = self.hosted(volume).filter(|_| has_started)
+        let Some(LocalReplica { replica, .. }) = self.local_replica(volume).filter(|_| has_started)
         else {
             return Err(NotServed::Elsewhere { leader: None });
         };

@@ -526,7 +526,7 @@ impl Storage for VolumeStorage {
 
     fn is_near(&self) -> bool {
         let place = self.shared.node().zip(self.shared.volume());
-        place.is_some_and(|(node, volume)| node.hosted(volume).is_some())
+        place.is_some_and(|(node, volume)| node.local_replica(volume).is_some())
     }
 
     /// The preferred leader counts, and not the current one, because it changes less often.

@@ -41,7 +41,9 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
         let disks = triage.poll(&shared.config.consensus);
         let led: BTreeSet<u16> = {
             let replicas = local.replicas.locked();
-            let led = replicas.iter().filter(|(_, hosted)| hosted.replica.leads());
+            let led = replicas
+                .iter()
+                .filter(|(_, present)| present.replica.leads());
             led.map(|(volume, _)| *volume).collect()
         };
         let due = balancer.poll(started.elapsed(), view(shared, &disks), &led);
@@ -51,8 +53,8 @@ pub(crate) async fn run(shared: &Shared, local: &LocalReplicas) -> Infallible {
         // A node with a faulty disk resigns from all its volumes, without waiting for the balancer.
         if disks.evacuates(shared.node.id().name.as_str()) {
             for volume in led {
-                if let Some(hosted) = shared.hosted(volume) {
-                    hosted.replica.resign(|node| !disks.evacuates(node)).await;
+                if let Some(present) = shared.local_replica(volume) {
+                    present.replica.resign(|node| !disks.evacuates(node)).await;
                 }
             }
         }
@@ -100,7 +102,7 @@ fn view(shared: &Shared, disks: &Verdict) -> View {
 
 /// Transfers a volume to the replica `to`. Returns `None` if that replica is not fit to lead.
 async fn transfer(shared: &Shared, volume: u16, to: u64) -> Option<()> {
-    let replica = shared.hosted(volume)?.replica;
+    let replica = shared.local_replica(volume)?.replica;
     let assignment = shared.assignment(volume)?;
     // A new leader would restart the snapshot transfer to a replica that is being added.
     if assignment.stage == Stage::Changing {

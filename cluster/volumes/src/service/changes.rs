@@ -9,7 +9,7 @@ use treewarden_base::join::join_all;
 use treewarden_base::sync::MutexExt;
 
 use super::{POLL, write};
-use crate::shared::{HostedReplica, LocalReplicas, Shared};
+use crate::shared::{LocalReplica, LocalReplicas, Shared};
 use crate::table::{Assignment, Stage};
 
 /// Carries out the planned changes for the volumes that this node leads or bootstraps.
@@ -68,9 +68,9 @@ async fn complete(
     volume: u16,
     (known, revision): (Assignment, u64),
 ) {
-    let hosted = local.replicas.locked().get(&volume).cloned();
+    let present = local.replicas.locked().get(&volume).cloned();
     // A replica of an earlier group with this volume number may still be open.
-    let Some(HostedReplica { replica, .. }) = hosted.filter(|hosted| hosted.group == known.group)
+    let Some(LocalReplica { replica, .. }) = present.filter(|present| present.group == known.group)
     else {
         return;
     };

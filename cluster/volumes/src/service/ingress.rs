@@ -7,7 +7,7 @@ use treewarden_base::task;
 use treewarden_consensus::engine::VoterId;
 
 use crate::message::Message;
-use crate::shared::{HostedReplica, Shared};
+use crate::shared::{LocalReplica, Shared};
 
 /// Handles a message from another node. Anything that may wait runs in a task of its own.
 pub(super) fn receive(shared: Arc<Shared>, message: Message) {
@@ -27,8 +27,8 @@ pub(super) fn receive(shared: Arc<Shared>, message: Message) {
         } => {
             // The request may be for a replica that this node had with an earlier log.
             let local = shared.local().filter(|local| local.id == to);
-            let hosted = local.and_then(|local| local.replicas.locked().get(&volume).cloned());
-            let Some(HostedReplica { replica, .. }) = hosted else {
+            let present = local.and_then(|local| local.replicas.locked().get(&volume).cloned());
+            let Some(LocalReplica { replica, .. }) = present else {
                 // The sender treats `None` as an unreachable replica, without waiting for a
                 // timeout.
                 reply.send(None);

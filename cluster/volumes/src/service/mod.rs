@@ -32,7 +32,7 @@ use self::planning::plan;
 use self::replicas::{follow, follow_without_replicas};
 use crate::config::VolumesConfig;
 use crate::group::pool::Pool;
-use crate::shared::{HostedReplica, LocalReplicas, Shared};
+use crate::shared::{LocalReplica, LocalReplicas, Shared};
 use crate::table::{self, Assignment};
 use crate::{leadership, maintenance, set_aside};
 
@@ -227,13 +227,13 @@ async fn run_replicas(
         never = leadership::run(shared, &local) => match never {},
     };
 
-    let replicas: Vec<HostedReplica> = local.replicas.locked().values().cloned().collect();
+    let replicas: Vec<LocalReplica> = local.replicas.locked().values().cloned().collect();
     if !stop.is_killed() {
         // Leaders hand over, so that their volumes need not wait for an election timeout. The
         // replicas stay reachable in the meantime, because their votes may be needed.
         let mut handing_over = Vec::new();
-        for hosted in &replicas {
-            handing_over.push(hosted.replica.hand_over(HAND_OVER_MAX));
+        for present in &replicas {
+            handing_over.push(present.replica.hand_over(HAND_OVER_MAX));
         }
         join_all(handing_over).await;
     }
@@ -241,8 +241,8 @@ async fn run_replicas(
     // The replicas write their logs to the store, so the store closes last.
     drop(registration);
     let mut closing = Vec::new();
-    for hosted in &replicas {
-        closing.push(hosted.replica.close());
+    for present in &replicas {
+        closing.push(present.replica.close());
     }
     join_all(closing).await;
     let closed = store.close().await;

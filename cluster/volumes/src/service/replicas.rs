@@ -19,7 +19,7 @@ use super::{RESTART_DELAY_MIN, RESTART_PAUSE, Stopped};
 use crate::group::{Environment, LOG_BOUNDS, OpenFailure, Replica};
 use crate::peers::NodePeers;
 use crate::set_aside;
-use crate::shared::{HostedReplica, LocalReplicas, Shared};
+use crate::shared::{LocalReplica, LocalReplicas, Shared};
 use crate::table::{self, Assignment, Fate};
 
 /// How long a node waits before it tries again to open a replica.
@@ -186,15 +186,15 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
         .map(|(volume, (known, _))| (volume, known.group))
         .collect();
     let mut unassigned = Vec::new();
-    local.replicas.locked().retain(|volume, hosted| {
-        let is_mine = mine.contains(&(*volume, hosted.group));
+    local.replicas.locked().retain(|volume, present| {
+        let is_mine = mine.contains(&(*volume, present.group));
         if !is_mine {
-            unassigned.push(hosted.clone());
+            unassigned.push(present.clone());
         }
         is_mine
     });
-    for hosted in unassigned {
-        hosted.replica.close_and_drain().await;
+    for present in unassigned {
+        present.replica.close_and_drain().await;
     }
 
     for (volume, group) in removed {
@@ -226,8 +226,8 @@ async fn adjust(shared: &Arc<Shared>, local: &LocalReplicas) -> Result<(), Stopp
         let log = local.store.journal(journal(volume, group));
         match Replica::open(environment, log, Box::new(files)).await {
             Ok(replica) => {
-                let hosted = HostedReplica { group, replica };
-                drop(local.replicas.locked().insert(volume, hosted));
+                let present = LocalReplica { group, replica };
+                drop(local.replicas.locked().insert(volume, present));
             }
             // All replicas share the log, so the caller must replace all of them.
             Err(OpenFailure::LogDamaged(why)) => return Err(Stopped::LogDamaged(why)),
@@ -280,7 +280,7 @@ async fn until_stopped(local: &LocalReplicas, delay: &mut Duration) -> Failure {
         let replicas = local.replicas.locked();
         match replicas
             .values()
-            .find_map(|hosted| hosted.replica.stopped())
+            .find_map(|present| present.replica.stopped())
         {
             Some(error) => break error,
             None if local.store.has_failed() => break "failed to write the Raft log".into(),

@@ -20,9 +20,9 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
 
 /// The additional host names under which the dashboard is served, in lower case.
 #[derive(Clone, Debug)]
-pub(super) struct Hosts(pub(super) std::sync::Arc<[String]>);
+pub(super) struct HostNames(pub(super) std::sync::Arc<[String]>);
 
-impl Hosts {
+impl HostNames {
     fn has(&self, host: &str) -> bool {
         // The port is ignored, because it may belong to a tunnel.
         let name = match host.strip_prefix('[') {
@@ -34,7 +34,11 @@ impl Hosts {
     }
 }
 
-pub(super) async fn guard(State(hosts): State<Hosts>, request: Request, next: Next) -> Response {
+pub(super) async fn guard(
+    State(hosts): State<HostNames>,
+    request: Request,
+    next: Next,
+) -> Response {
     let host = request.headers().get(header::HOST);
     let host = host.and_then(|host| host.to_str().ok()).unwrap_or("");
     let mut response = if hosts.has(host) {
@@ -87,7 +91,7 @@ mod tests {
 
     #[test]
     fn only_loopback_and_allowed_host_names_are_served() {
-        let hosts = Hosts(["ops.example.com".into()].into());
+        let hosts = HostNames(["ops.example.com".into()].into());
         for host in [
             "localhost",
             "LOCALHOST:9465",

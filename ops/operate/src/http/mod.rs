@@ -38,7 +38,7 @@ pub use self::listen::Listen;
 pub(crate) use self::listen::TOKEN_VARIABLE;
 use self::{
     connections::{Connections, Slot},
-    guard::Hosts,
+    guard::HostNames,
     port::Port,
 };
 use crate::{
@@ -208,7 +208,7 @@ impl Operate {
             api = api.route_layer(from_fn_with_state((token, refusals), guard::require_token));
         }
         let routes = self.probes().merge(page::assets()).merge(api);
-        routes.layer(from_fn_with_state(Hosts(hosts.into()), guard::guard))
+        routes.layer(from_fn_with_state(HostNames(hosts.into()), guard::guard))
     }
 
     /// Returns `/livez`, `/startupz`, `/readyz` and `/metrics` for your own axum application.

@@ -179,7 +179,7 @@ pub(super) fn voters_together(inventory: &Inventory) -> Found {
         return Found::new();
     }
     let reason = if let Some(host) = one_of(inventory, voters, |member| &member.host) {
-        format!("all voters are on the host {host}")
+        format!("all voters are on the machine {host}")
     } else if let Some(zone) = one_of(inventory, voters, |member| &member.zone)
         && inventory.zones().len() > 1
     {

@@ -3,8 +3,8 @@
 //! A projection's task only exits when it is told to stop. The task handles every failure itself,
 //! so a read model never uses restart intensity and never fails the start of its tree.
 
+mod environment;
 mod handle;
-mod host;
 mod isolation;
 mod report;
 mod runner;
@@ -19,8 +19,8 @@ use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Failure, System};
 use treewarden_supervisor::Child;
 
+use self::environment::Environment;
 pub use self::handle::{ProjectionError, ProjectionHandle};
-use self::host::Host;
 use self::runner::Runner;
 pub use self::status::{EventId, ProjectionFailure};
 use super::{Batch, Cursor, Follow, FollowError, Followed};
@@ -223,8 +223,8 @@ impl ProjectionOptions {
             Some(_) => follow,
             None => follow.named(name.clone()),
         };
-        let host = Host::Future(system.clone(), path);
-        let runner = Runner::new(host, store, &follow, name, &self, &Arc::default());
+        let environment = Environment::Future(system.clone(), path);
+        let runner = Runner::new(environment, store, &follow, name, &self, &Arc::default());
         let handle = ProjectionHandle::new();
         handle.attach(runner.status());
         (runner.run(factory), handle)
@@ -258,8 +258,8 @@ impl ProjectionOptions {
         let suspects = Arc::default();
 
         let child = Child::task(id, move |context| {
-            let host = Host::Child(Arc::new(context));
-            let runner = Runner::new(host, &store, &follow, name.clone(), &self, &suspects);
+            let environment = Environment::Child(Arc::new(context));
+            let runner = Runner::new(environment, &store, &follow, name.clone(), &self, &suspects);
             // Each incarnation has its own status, so the handle is attached at each start.
             shared.attach(runner.status());
             let factory = factory.clone();

@@ -20,8 +20,8 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{Failure, Panic};
 
+use super::environment::Environment;
 use super::handle::{Command, ProjectionError, Request};
-use super::host::Host;
 use super::isolation::{Suspects, shorten};
 use super::skipped::Skip;
 use super::status::{EventId, Operation, Part, ProjectionFailure, Status};
@@ -55,7 +55,7 @@ impl<E: Into<Failure>> From<E> for Interruption {
 }
 
 pub(super) struct Runner {
-    host: Host,
+    environment: Environment,
     name: Arc<str>,
     store: Store,
     follow: Follow,
@@ -82,7 +82,7 @@ impl Runner {
     /// Creates a runner that has not started yet. It is reported under `name`. The caller owns
     /// `suspects`, so that they can outlive this runner.
     pub(super) fn new(
-        host: Host,
+        environment: Environment,
         store: &Store,
         follow: &Follow,
         name: Arc<str>,
@@ -91,8 +91,8 @@ impl Runner {
     ) -> Self {
         let (sender, commands) = mpsc::channel(1);
         let status = Arc::new(Status {
-            path: host.path().clone(),
-            is_child: matches!(host, Host::Child(_)),
+            path: environment.path().clone(),
+            is_child: matches!(environment, Environment::Child(_)),
             commands: sender,
             store: Arc::downgrade(&store.inner.shared),
             progress: Arc::default(),
@@ -105,7 +105,7 @@ impl Runner {
             skipped: 0.into(),
         });
         Self {
-            host,
+            environment,
             // This journal records the events that an operator has skipped. It belongs to the
             // reader, whose name can differ from the reported one.
             skip_journal: skipped::journal(store, follow.name.as_ref().unwrap_or(&name)),
@@ -132,7 +132,7 @@ impl Runner {
 
     /// Runs one instance after another until the child is told to stop.
     pub(super) async fn run<P: Projection>(mut self, mut factory: impl FnMut() -> P) {
-        let system = self.host.system();
+        let system = self.environment.system();
         let registered = report::register(system, self.name.clone(), self.status.clone());
         self.log = registered.log.clone();
 
@@ -248,7 +248,7 @@ impl Runner {
                 // the projection reported as failing.
                 self.suspects.locked().clear();
                 self.must_catch_up = false;
-                self.host.ready();
+                self.environment.ready();
             }
 
             self.record_progress();
@@ -441,10 +441,10 @@ impl Runner {
         if let Ok(command) = self.commands.try_recv() {
             return Err(Interruption::Command(command));
         }
-        let host = self.host.clone();
+        let environment = self.environment.clone();
         tokio::select! {
             biased;
-            () = host.cancelled() => Err(Interruption::Stopped),
+            () = environment.cancelled() => Err(Interruption::Stopped),
             output = self.call("a read from the store", None, read) => output,
         }
     }
@@ -452,7 +452,7 @@ impl Runner {
     async fn interruptible<F: Future>(&mut self, future: F) -> Result<F::Output, Interruption> {
         tokio::select! {
             biased;
-            () = self.host.cancelled() => Err(Interruption::Stopped),
+            () = self.environment.cancelled() => Err(Interruption::Stopped),
             Some(command) = self.commands.recv() => Err(Interruption::Command(command)),
             output = future => Ok(output),
         }
@@ -504,7 +504,7 @@ impl Runner {
                 crate::log_limited!(within self.log, warn, %path, %failure, "a read model is failing; retrying with backoff");
             }
         }
-        self.host.ready();
+        self.environment.ready();
     }
 
     /// Clears the failure once the projection is past its cause.

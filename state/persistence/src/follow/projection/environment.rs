@@ -1,4 +1,4 @@
-//! [`Host`]: the environment in which a projection runs.
+//! [`Environment`]: the child or the plain future in which a projection runs.
 
 use std::sync::Arc;
 
@@ -6,13 +6,13 @@ use treewarden_runtime::System;
 use treewarden_supervisor::TaskContext;
 
 #[derive(Clone)]
-pub(super) enum Host {
+pub(super) enum Environment {
     Child(Arc<TaskContext>),
     /// A plain future, with the path that identifies it in reports. Dropping the future stops it.
     Future(System, Arc<str>),
 }
 
-impl Host {
+impl Environment {
     pub(super) fn system(&self) -> &System {
         match self {
             Self::Child(context) => context.system(),
