@@ -5,7 +5,7 @@
 //! count, so a key with a large share is never missed. Counts are halved periodically, so they
 //! describe recent traffic.
 
-use crate::contain::{HeldKey, is_same_key};
+use crate::contain::{ContainedKey, is_same_key};
 use crate::key::Key;
 
 /// The number of keys that are counted.
@@ -24,7 +24,7 @@ pub(crate) struct Busiest<K> {
 #[derive(Debug)]
 struct Counted<K> {
     hash: u64,
-    key: HeldKey<K>,
+    key: ContainedKey<K>,
     count: u64,
     /// The inherited count, which is the largest possible error.
     error: u64,
@@ -61,7 +61,7 @@ impl<K: Key> Busiest<K> {
             }
             self.counted.push(Counted {
                 hash,
-                key: HeldKey::new(key.clone()),
+                key: ContainedKey::new(key.clone()),
                 count: error + weight,
                 error,
             });

@@ -75,15 +75,15 @@ pub(crate) fn report_key(key_type: &str, what: &str, panic: &Panic) {
 
 /// A key that is dropped with [`drop_key`].
 #[derive(Debug)]
-pub(crate) struct HeldKey<K>(Option<K>);
+pub(crate) struct ContainedKey<K>(Option<K>);
 
-impl<K> HeldKey<K> {
+impl<K> ContainedKey<K> {
     pub(crate) fn new(key: K) -> Self {
         Self(Some(key))
     }
 }
 
-impl<K> Deref for HeldKey<K> {
+impl<K> Deref for ContainedKey<K> {
     type Target = K;
 
     fn deref(&self) -> &K {
@@ -91,7 +91,7 @@ impl<K> Deref for HeldKey<K> {
     }
 }
 
-impl<K> Drop for HeldKey<K> {
+impl<K> Drop for ContainedKey<K> {
     fn drop(&mut self) {
         if let Some(key) = self.0.take() {
             drop_key(key);

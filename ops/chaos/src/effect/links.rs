@@ -112,7 +112,7 @@ mod gated {
                 _ => format!("member/{member}"),
             };
 
-            // The closure runs only when the fault starts. Dropping its `Held` ends the fault.
+            // The closure runs only when the fault starts. Dropping its `ActiveFault` ends the fault.
             Ok(Plan::new(path, format!("{text} {whom}"), move |counter| {
                 // The gate holds one impairment for each address and direction. Each fault
                 // therefore records its wishes under its own number, and `apply` combines them.
@@ -130,7 +130,7 @@ mod gated {
 
                 // The impairment itself counts as the effect, whether or not any traffic follows.
                 counter.note();
-                Ok(Box::new(Held {
+                Ok(Box::new(ActiveFault {
                     links,
                     fault,
                     addrs,
@@ -190,15 +190,15 @@ mod gated {
         }
     }
 
-    struct Held {
+    struct ActiveFault {
         links: Links,
         fault: u64,
         addrs: Vec<SocketAddr>,
     }
 
-    impl Effect for Held {}
+    impl Effect for ActiveFault {}
 
-    impl Drop for Held {
+    impl Drop for ActiveFault {
         fn drop(&mut self) {
             let is_other = |wish: &Wish| wish.fault != self.fault;
             self.links.0.wanted.locked().retain(is_other);

@@ -9,7 +9,7 @@ use treewarden_runtime::{DeadLetterReason, ExitReason, Severity, System, SystemE
 use super::handlers::{Done, Task, Work};
 use super::lifecycle::{Deferred, Lifecycle};
 use super::resident::{Resident, Stage};
-use crate::contain::{self, HeldKey};
+use crate::contain::{self, ContainedKey};
 use crate::context::EntityContext;
 use crate::entity::Entity;
 use crate::failures::{Recovery, is_outage};
@@ -66,7 +66,7 @@ where
         };
         report_failure(&self.system, path, work, reason, recovery);
 
-        let key = HeldKey::new(resident.key.clone());
+        let key = ContainedKey::new(resident.key.clone());
         let rest_timer = Deferred::RestFor(rest, resident.hash, key);
         self.deferred.push(rest_timer);
     }
@@ -117,7 +117,7 @@ where
             Stage::Retrying => {
                 resident.stage = Stage::Passivated;
                 // The failures outlast the pause, and keep the entry until they are forgotten.
-                let key = HeldKey::new(resident.key.clone());
+                let key = ContainedKey::new(resident.key.clone());
                 let rest_timer = Deferred::RestFor(limit.within, resident.hash, key);
                 self.deferred.push(rest_timer);
             }

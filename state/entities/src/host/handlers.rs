@@ -20,7 +20,7 @@ use treewarden_runtime::{ActorRef, Failure, Panic, TellError};
 
 use super::background::BackgroundWork;
 use super::message::HostMessage;
-use crate::contain::{self, HeldKey};
+use crate::contain::{self, ContainedKey};
 use crate::context::{Background, EntityContext};
 use crate::entity::{EndReason, Entity};
 use crate::key::{Key, ShardId};
@@ -190,7 +190,7 @@ pub(super) struct Handlers<E: Entity, F, R> {
 #[derive(Debug)]
 pub(super) struct HandlerId<K> {
     pub(super) hash: u64,
-    pub(super) key: HeldKey<K>,
+    pub(super) key: ContainedKey<K>,
     pub(super) work: Work,
 }
 
@@ -272,7 +272,7 @@ where
             Poll::Pending => {
                 let handler = HandlerId {
                     hash,
-                    key: HeldKey::new(key.clone()),
+                    key: ContainedKey::new(key.clone()),
                     work,
                 };
                 self.set_aside(guest, handler);

@@ -30,7 +30,7 @@ use super::pace::TURN_MAX;
 use super::requests::cancel;
 use super::resident::{Resident, Stage};
 use crate::config::Config;
-use crate::contain::{self, HeldKey};
+use crate::contain::{self, ContainedKey};
 use crate::context::{EntityContext, NewTimer, Requests};
 use crate::entity::{EndReason, Entity};
 use crate::gate::Gates;
@@ -69,7 +69,7 @@ pub(super) struct Lifecycle<E: Entity, F, R> {
     pub(super) without_data: VecDeque<u64>,
     pub(super) deferred: Vec<Deferred<E>>,
     /// The entities that have work and wait for their turn.
-    pub(super) run_queue: VecDeque<(u64, HeldKey<E::Key>)>,
+    pub(super) run_queue: VecDeque<(u64, ContainedKey<E::Key>)>,
     /// The hashes of the entities that were activated since the limits were last checked.
     pub(super) activated: Vec<u64>,
     has_limits: bool,
@@ -89,8 +89,8 @@ pub(super) struct Lifecycle<E: Entity, F, R> {
 
 /// Work that needs the host's context.
 pub(super) enum Deferred<E: Entity> {
-    SetTimer(u64, HeldKey<E::Key>, NewTimer<E::Msg>),
-    RestFor(Duration, u64, HeldKey<E::Key>),
+    SetTimer(u64, ContainedKey<E::Key>, NewTimer<E::Msg>),
+    RestFor(Duration, u64, ContainedKey<E::Key>),
     /// Starts the periodic check for idle entities.
     Tick,
     /// Starts the periodic check of waiting requests.

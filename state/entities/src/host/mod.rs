@@ -54,7 +54,7 @@ use self::resident::{Resident, Stage};
 use self::shards::Shards;
 use crate::busiest::Busiest;
 use crate::config::Config;
-use crate::contain::{self, HeldKey};
+use crate::contain::{self, ContainedKey};
 use crate::context::{Due, EntityContext, EntityTimer, NewTimer};
 use crate::entity::{EndReason, Entity};
 use crate::eviction::Eviction;
@@ -199,7 +199,7 @@ where
         }
     }
 
-    /// Handles the boxed, less frequent messages of the host. A key is wrapped in a `HeldKey`,
+    /// Handles the boxed, less frequent messages of the host. A key is wrapped in a `ContainedKey`,
     /// which catches a panic of its destructor.
     #[cold]
     fn receive_control(&mut self, control: Control<E::Key, E::Msg>, cx: &mut Context<Self>) {
@@ -247,11 +247,11 @@ where
                 self.fire_timer(timer, is_last, hash, Envelope::new(key, message, None));
             }
             Control::TimerPanicked(hash, key, timer, panic) => {
-                self.fail_timer(hash, &HeldKey::new(key), timer, &panic);
+                self.fail_timer(hash, &ContainedKey::new(key), timer, &panic);
             }
 
             Control::Wake(hash, key, reply) => {
-                let key = HeldKey::new(key);
+                let key = ContainedKey::new(key);
                 // Unlike a message, an activation is not passed on if its shard has left.
                 if self.shards.of(hash).is_open() {
                     let (resident, token) = self.shards.resident(hash, &key);
@@ -261,7 +261,7 @@ where
                 reply.send(());
             }
             Control::ActorStopped(hash, key) => {
-                let key = HeldKey::new(key);
+                let key = ContainedKey::new(key);
                 // The entity may have received more work since its actor sent this notice.
                 if let Some((resident, token)) = self.shards.find(hash, &key)
                     && resident.is_at_rest()
@@ -274,7 +274,7 @@ where
             // The pause or the downtime after a failure has ended, or old failures can be
             // forgotten.
             Control::RestOver(hash, key) => {
-                let key = HeldKey::new(key);
+                let key = ContainedKey::new(key);
                 if let Some((resident, token)) = self.shards.find(hash, &key) {
                     self.lifecycle.end_rest(resident, token);
                     self.after(hash);
@@ -287,14 +287,14 @@ where
                 reply.send(messages);
             }
             Control::Inspect(hash, key, reply) => {
-                reply.send(self.inspect(hash, &HeldKey::new(key)))
+                reply.send(self.inspect(hash, &ContainedKey::new(key)))
             }
 
             Control::Suspend(hash, key, id, reply) => {
-                reply.send(self.suspend(hash, &HeldKey::new(key), id))
+                reply.send(self.suspend(hash, &ContainedKey::new(key), id))
             }
             Control::Resume(hash, key, id, reply) => {
-                let was_suspended = self.end_suspension(hash, &HeldKey::new(key), id);
+                let was_suspended = self.end_suspension(hash, &ContainedKey::new(key), id);
                 if let Some(reply) = reply {
                     reply.send(was_suspended);
                 }
@@ -609,7 +609,7 @@ where
                 cx.send_at(at, HostMessage::control(due))
             }
             Due::Every(period, mut make) => {
-                let held = HeldKey::new(key.clone());
+                let held = ContainedKey::new(key.clone());
                 cx.send_every(period, MissedTicks::Skip, move || {
                     let key = (*held).clone();
                     // `make` is the user's code. Its panic must fail the entity, not the host.

@@ -7,7 +7,7 @@ use treewarden_runtime::DeadLetterReason;
 use super::handlers::{Done, Task};
 use super::lifecycle::{EnvelopeOf, Lifecycle};
 use super::resident::{Resident, Stage};
-use crate::contain::HeldKey;
+use crate::contain::ContainedKey;
 use crate::context::EntityContext;
 use crate::entity::Entity;
 
@@ -92,7 +92,7 @@ where
         let extra = resident.extra();
         if !mem::replace(&mut extra.is_scheduled, true) {
             self.run_queue
-                .push_back((resident.hash, HeldKey::new(resident.key.clone())));
+                .push_back((resident.hash, ContainedKey::new(resident.key.clone())));
             if !self.is_crowded() {
                 self.handlers.raise_alarm();
             }

@@ -5,7 +5,7 @@ use treewarden_runtime::Timer;
 use super::handlers::{Done, Task};
 use super::lifecycle::{Deferred, Lifecycle};
 use super::resident::Resident;
-use crate::contain::{self, HeldKey, PathOf};
+use crate::contain::{self, ContainedKey, PathOf};
 use crate::context::{EntityContext, EntityTimer, Requests};
 use crate::entity::{EndReason, Entity};
 use crate::internal::{Envelope, ReplyGuard};
@@ -38,8 +38,11 @@ where
         for new in requests.timers {
             // `Host::set_timer` fills in the handle, because that needs the host's context.
             extra.timers.push((new.timer, None));
-            self.deferred
-                .push(Deferred::SetTimer(hash, HeldKey::new(key.clone()), new));
+            self.deferred.push(Deferred::SetTimer(
+                hash,
+                ContainedKey::new(key.clone()),
+                new,
+            ));
         }
 
         // `unstash` covers the earlier stash, and the `own` messages that this handler had stashed

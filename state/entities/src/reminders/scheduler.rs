@@ -53,7 +53,7 @@ pub(super) enum Command {
 }
 
 /// Sends a reply. The argument is whether the events before it are durable.
-type HeldReply = Box<dyn FnOnce(bool) + Send>;
+type DeferredReply = Box<dyn FnOnce(bool) + Send>;
 
 /// `M` is the message type of the entities, and `R` the stored type.
 pub(super) struct Scheduler<K, M, R> {
@@ -65,7 +65,7 @@ pub(super) struct Scheduler<K, M, R> {
     machine: Machine,
     outcomes: Arc<Outcomes>,
     registration: Option<Registration>,
-    replies: Vec<HeldReply>,
+    replies: Vec<DeferredReply>,
     /// The callers that wait for a compaction.
     purges: Vec<Reply<()>>,
     timer: Option<(Instant, Timer)>,

@@ -5,8 +5,8 @@ use std::fmt;
 
 use treewarden_runtime::{ActorRef, AskError, Context, Reply};
 
+use super::deferred::Effect;
 use super::event_sourced::EventSourced;
-use super::held::Effect;
 use super::host::Host;
 use super::persistent::Persistent;
 use crate::{Expected, Journal, Store};

@@ -13,7 +13,7 @@ use treewarden_runtime::plumbing::guest::Travelling;
 use super::event_sourced::EventSourced;
 use super::persistent::Persistent;
 
-/// Runs the held effects of one actor as their events become durable, until none is left.
+/// Runs the deferred effects of one actor as their events become durable, until none is left.
 #[doc(hidden)]
 pub type Release = Pin<Box<dyn Future<Output = ()> + Send>>;
 

@@ -64,13 +64,13 @@
 //! # When effects take place
 //!
 //! The state changes at once, and the actor handles the next command while the disk is still busy.
-//! Replies and messages that go through [`Effects`] are held back until every event that they may
+//! Replies and messages that go through [`Effects`] are deferred until every event that they may
 //! depend on is durable. A busy actor is therefore not limited to one command per sync, and no
 //! caller sees a result that a crash could undo.
 //!
 //! If the events cannot be written, the incarnation fails, its pending replies become errors, and
 //! the next incarnation recovers the durable state. A [receipt](treewarden_runtime::Receipt) is
-//! held back like a reply, so reminders and acknowledged deliveries are repeated unless their
+//! deferred like a reply, so reminders and acknowledged deliveries are repeated unless their
 //! events are durable.
 //!
 //! Anything that a handler does directly, such as `reply.send`, `tell` or a request to another
@@ -91,9 +91,9 @@
 pub mod cbor;
 mod child;
 mod claim;
+mod deferred;
 mod effects;
 mod event_sourced;
-mod held;
 mod host;
 mod model;
 mod persistent;

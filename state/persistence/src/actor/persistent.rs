@@ -10,9 +10,9 @@ use treewarden_runtime::{Actor, Context, ExitReason, Failure, FailureHandle};
 
 use super::child::PersistentOptions;
 use super::claim::Claim;
+use super::deferred::{Deferred, DeferredQueue, Effect, happen};
 use super::effects::{Effects, Later, Wanted};
 use super::event_sourced::EventSourced;
-use super::held::{Effect, Held, HeldBack, happen};
 use super::host::Host;
 use super::recovery;
 use super::rejection::Rejection;
@@ -51,7 +51,7 @@ pub struct Persistent<A: EventSourced> {
 struct Pipeline {
     /// `state` includes the events of the whole series, even those that are not written yet.
     series: Series,
-    held: Arc<HeldBack>,
+    deferred: Arc<DeferredQueue>,
 }
 
 /// The writes of one message, ready to be committed.
@@ -121,7 +121,7 @@ impl<A: EventSourced> Persistent<A> {
     /// Writes the events of one message, changes the state, and schedules the effects.
     ///
     /// `prepared` is `None` if the message writes nothing. This normally returns before the write
-    /// is durable; the effects, such as replies, are held until it is.
+    /// is durable; the effects, such as replies, are deferred until it is.
     async fn carry_out(
         &mut self,
         wanted: Wanted<A>,
@@ -188,8 +188,8 @@ impl<A: EventSourced> Persistent<A> {
         }
 
         // Even a message that writes nothing may have seen events that are not durable yet. Its
-        // effects run at once only if no earlier ones are held.
-        let is_clear = |pipeline: &Pipeline| matches!(pipeline.held.is_clear(), Ok(true));
+        // effects run at once only if no earlier ones are deferred.
+        let is_clear = |pipeline: &Pipeline| matches!(pipeline.deferred.is_clear(), Ok(true));
         if !is_writing && self.pipeline.as_ref().is_none_or(is_clear) {
             return happen(effects).await;
         }
@@ -197,7 +197,7 @@ impl<A: EventSourced> Persistent<A> {
         // The write enters the queue before the next message is handled, which keeps their order.
         self.journal.is_writing = true;
         let was_full = self.journal.store().was_full();
-        let Pipeline { series, held } = self.pipeline();
+        let Pipeline { series, deferred } = self.pipeline();
         let mut appending = prepared.map(|prepared| prepared.transaction.commit_in(series));
         if let Some(appending) = &mut appending {
             appending.queued().await;
@@ -205,13 +205,13 @@ impl<A: EventSourced> Persistent<A> {
 
         // `push` returns a future only if none is serving the queue yet. That future waits for each
         // write and then runs its effects, normally in the background.
-        match held.push(Held::new(appending, effects)) {
+        match deferred.push(Deferred::new(appending, effects)) {
             // The last write failed on a full disk, so this one will probably fail too. Waiting
-            // here keeps later reads from being held behind it and failing with it.
+            // here keeps later reads from being deferred behind it and failing with it.
             Some(release) if was_full => release.await,
             Some(release) => host.run(release),
-            // The number of held messages is limited, so that the actor cannot outrun the store.
-            None => held.room().await,
+            // The number of deferred messages is limited, so that the actor cannot outrun the store.
+            None => deferred.room().await,
         }
     }
 
@@ -238,7 +238,7 @@ impl<A: EventSourced> Persistent<A> {
     fn pipeline(&mut self) -> &mut Pipeline {
         self.pipeline.get_or_insert_with(|| Pipeline {
             series: Series::default(),
-            held: Arc::new(HeldBack::new(self.journal.name().clone())),
+            deferred: Arc::new(DeferredQueue::new(self.journal.name().clone())),
         })
     }
 
@@ -418,11 +418,11 @@ impl<A: EventSourced> Persistent<A> {
         since_snapshot.unwrap_or(self.applied_bytes)
     }
 
-    /// Waits until all held effects have run or were refused.
+    /// Waits until all deferred effects have run or were refused.
     pub async fn settled(&mut self) {
         if let Some(pipeline) = &self.pipeline {
-            pipeline.held.settled().await;
-            self.journal.is_writing &= pipeline.held.is_clear().is_err();
+            pipeline.deferred.settled().await;
+            self.journal.is_writing &= pipeline.deferred.is_clear().is_err();
         }
     }
 
@@ -432,7 +432,7 @@ impl<A: EventSourced> Persistent<A> {
     /// [`report_to`](Self::report_to).
     pub fn check(&mut self) -> Result<(), Failure> {
         if let Some(pipeline) = &self.pipeline
-            && pipeline.held.is_clear()?
+            && pipeline.deferred.is_clear()?
         {
             self.pipeline = None;
             self.journal.is_writing = false;
@@ -442,8 +442,8 @@ impl<A: EventSourced> Persistent<A> {
 
     /// Fails `incarnation` when a write or an effect fails.
     pub fn report_to(&mut self, incarnation: FailureHandle<A::Msg>) {
-        let held = &self.pipeline().held;
-        held.on_failure(move |failure| incarnation.fail(failure));
+        let deferred = &self.pipeline().deferred;
+        deferred.on_failure(move |failure| incarnation.fail(failure));
     }
 }
 

@@ -6,7 +6,7 @@ use crate::common::files::file_of;
 use crate::log::Shared;
 use crate::log::format::ChecksumSeed;
 use crate::log::format::entry::Entry;
-use crate::log::format::frame::{FrameHead, HEADER, Holds};
+use crate::log::format::frame::{FrameHead, FrameKind, HEADER};
 use crate::log::format::header;
 use crate::storage::StorageErrorKind;
 
@@ -174,7 +174,7 @@ impl Tail {
     fn parse<'a>(&self, shared: &Shared, bytes: &'a [u8]) -> Option<Frame<'a>> {
         let place = ChecksumSeed::new(shared.store, self.segment.into());
         let head = FrameHead::check(place, self.offset, bytes)?;
-        if head.position != self.position || head.holds != Holds::Entries {
+        if head.position != self.position || head.kind != FrameKind::Entries {
             return None;
         }
         let mut body = &bytes[HEADER..];

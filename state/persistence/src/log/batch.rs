@@ -8,7 +8,7 @@
 //! The note has the segment (u64), the offset (u64) and a checksum (u32).
 
 use super::STANDBY;
-use super::format::frame::Holds;
+use super::format::frame::FrameKind;
 use super::format::header::{self, Header};
 use super::format::{u32_at, u64_at};
 use super::scan::frame_at;
@@ -56,7 +56,7 @@ pub(crate) async fn settle(storage: &mut dyn Storage) -> Result<(), StorageError
         if let Ok(header) = Header::decode(source.at(0, header::LENGTH as usize).await?) {
             loop {
                 match frame_at(header.place(), &mut source, offset).await? {
-                    Some(found) if found.head.holds == Holds::Table => break,
+                    Some(found) if found.head.kind == FrameKind::Table => break,
                     Some(found) => offset = found.head.end(offset),
                     None if length(&segment) > Some(offset) => {
                         break storage.io().truncate(&segment, offset).await?;

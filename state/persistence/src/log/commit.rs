@@ -11,7 +11,7 @@ use super::Log;
 use super::compose::Composer;
 use super::format::ERASING_VERSION;
 use super::format::entry::Entry;
-use super::format::frame::{FrameHead, HEADER, Holds};
+use super::format::frame::{FrameHead, FrameKind, HEADER};
 use super::index::Mark;
 use crate::common::error::AppendError;
 use crate::common::record::Kind;
@@ -288,7 +288,7 @@ impl Log {
             position: self.position,
             epoch: self.epoch.0,
             previous: self.segment.previous,
-            holds: Holds::Entries,
+            kind: FrameKind::Entries,
             time_ms,
         };
         let (bytes, checksum) = self.frame.finish(head);

@@ -15,7 +15,7 @@
 //! finished segment, and summarizes it.
 
 use super::format::ChecksumSeed;
-use super::format::frame::{ALIGNMENT, FrameHead, HEADER, Holds};
+use super::format::frame::{ALIGNMENT, FrameHead, FrameKind, HEADER};
 use super::source::Source;
 use crate::storage::StorageError;
 
@@ -158,7 +158,7 @@ pub(crate) async fn scan(
         if let Some(proven) = unproven.take() {
             visit(&proven);
         }
-        if found.head.holds == Holds::Table {
+        if found.head.kind == FrameKind::Table {
             // The table ends the segment. It is not counted, because another table may replace it.
             break 0;
         }
@@ -350,7 +350,7 @@ mod tests {
                 position: expected.position,
                 epoch: 1,
                 previous: expected.previous,
-                holds: Holds::Entries,
+                kind: FrameKind::Entries,
                 time_ms: 0,
             });
             bytes.extend_from_slice(frame);

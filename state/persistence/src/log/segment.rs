@@ -5,7 +5,7 @@
 //! journal.
 
 use super::format::ChecksumSeed;
-use super::format::frame::{FrameBuilder, FrameHead, Holds};
+use super::format::frame::{FrameBuilder, FrameHead, FrameKind};
 use super::format::header::{self, Header};
 use super::format::table::{self, TabledRun};
 use super::index::Touched;
@@ -111,7 +111,7 @@ pub(crate) async fn write_table(
         position: end.position,
         epoch,
         previous: end.previous,
-        holds: Holds::Table,
+        kind: FrameKind::Table,
         time_ms: 0,
     });
 

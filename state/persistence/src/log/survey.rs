@@ -11,7 +11,7 @@ use std::sync::Arc;
 use super::chain::{self, Candidate};
 use super::end;
 use super::format::entry::Entry;
-use super::format::frame::{HEADER, Holds};
+use super::format::frame::{FrameKind, HEADER};
 use super::format::header::{self, Header, Unreadable};
 use super::format::{ChecksumSeed, VERSION, table};
 use super::index::{Deferred, Index, Mark, Spill, Touched};
@@ -482,7 +482,7 @@ impl Survey {
             return Ok(None);
         };
         let is_good = |found: &Found| {
-            found.head.holds == Holds::Table
+            found.head.kind == FrameKind::Table
                 && bound.is_none_or(|bound| bound == found.head.position)
         };
         Ok(frame_at(place, &mut source, offset).await?.filter(is_good))

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use super::format::frame::Holds;
+use super::format::frame::FrameKind;
 use super::format::header::{self, Header};
 use super::format::table;
 use super::scan::{Found, ScanError, frame_at, scan};
@@ -113,7 +113,7 @@ async fn frame_after_seals(
     loop {
         let found = frame_at(header.place(), source, offset).await?;
         match &found {
-            Some(seal) if seal.head.holds == Holds::Entries && seal.head.count == 0 => {
+            Some(seal) if seal.head.kind == FrameKind::Entries && seal.head.count == 0 => {
                 offset = seal.head.end(offset);
             }
             _ => return Ok(found),

@@ -22,7 +22,7 @@ use crate::common::identity::random;
 use crate::common::record::Kind;
 use crate::log::end::{self, Recorder};
 use crate::log::format::entry::Entry;
-use crate::log::format::frame::{FrameHead, HEADER, Holds};
+use crate::log::format::frame::{FrameHead, FrameKind, HEADER};
 use crate::log::format::header::{self, Header, Unreadable};
 use crate::log::format::{VERSION, table};
 use crate::log::scan::{Expected, frame_at, scan};
@@ -183,7 +183,7 @@ impl StoreReplica {
 
         // A table after the last frame means that the segment is complete, and needs no repair.
         let next_frame = block_on(frame_at(place, &mut source, expected.offset))?;
-        let is_finished = next_frame.is_some_and(|frame| frame.head.holds == Holds::Table);
+        let is_finished = next_frame.is_some_and(|frame| frame.head.kind == FrameKind::Table);
 
         if !is_finished {
             // The *mark* is the recorded durable end of the log. A frame that the mark covers is
@@ -560,7 +560,7 @@ fn check(at: &Current, mut bytes: &[u8], mut visit: impl FnMut(&[u8], u64)) -> O
         }
         let end = head.end(expected.offset);
         let rest = bytes.get((end - expected.offset) as usize..)?;
-        if head.holds == Holds::Table {
+        if head.kind == FrameKind::Table {
             let is_whole = table::find(place, rest, end) == Some(expected.offset);
             return is_whole.then_some(expected);
         }

@@ -18,7 +18,7 @@ use crate::common::files::file_of;
 use crate::common::history::{is_same, without_openings};
 use crate::common::identity::{History, StoreId};
 use crate::log::Shared;
-use crate::log::format::frame::Holds;
+use crate::log::format::frame::FrameKind;
 use crate::log::format::header::{self, Header, Unreadable};
 use crate::log::format::{VERSION, table};
 use crate::log::scan::{Expected, frame_at};
@@ -317,7 +317,7 @@ impl Log<'_> {
             bytes.extend_from_slice(&found.bytes);
             expected = expected.behind(&found.head);
             bytes.resize((expected.offset - from.offset) as usize, 0);
-            if found.head.holds == Holds::Table {
+            if found.head.kind == FrameKind::Table {
                 // A trailer follows the table, and lets a reader find it from the end of the file.
                 bytes.extend_from_slice(block_on(source.at(expected.offset, table::TRAILER))?);
                 return Ok((bytes, true));

@@ -39,7 +39,7 @@ pub(crate) struct Copies {
     /// nothing more will be acknowledged.
     durable: Mutex<Option<watch::Sender<u64>>>,
     state: Mutex<State>,
-    /// Notified when held acknowledgements were sent.
+    /// Notified when deferred acknowledgements were sent.
     answered: Notify,
 }
 
@@ -51,13 +51,13 @@ struct State {
     /// Some replica has, or had, everything before this position. `None` if no replica has ever
     /// sent a request.
     copied: Option<u64>,
-    held: VecDeque<Held>,
+    deferred: VecDeque<Deferred>,
     /// Whether the store has stopped waiting, because no replica caught up in time.
     is_alone: bool,
 }
 
-/// The held acknowledgements of one commit.
-struct Held {
+/// The deferred acknowledgements of one commit.
+struct Deferred {
     /// The position after its last entry.
     position: u64,
     since: Instant,
@@ -87,11 +87,11 @@ impl Copies {
         self.are_awaited() && self.state.locked().copied.unwrap_or_default() < position
     }
 
-    /// Holds the acknowledgements of a locally durable commit until a replica has everything before
+    /// Defers the acknowledgements of a locally durable commit until a replica has everything before
     /// `position`.
     pub(super) fn hold(&self, position: u64, weight: usize, answers: Answers) {
         let mut state = self.state.locked();
-        state.held.push_back(Held {
+        state.deferred.push_back(Deferred {
             position,
             since: env::now(),
             weight,
@@ -124,11 +124,11 @@ impl Copies {
             return None;
         };
         let state = self.state.locked();
-        let oldest = state.held.front()?;
+        let oldest = state.deferred.front()?;
         Some(limit.saturating_sub(env::since(oldest.since)))
     }
 
-    /// Stops waiting for replicas if the oldest held acknowledgement has timed out.
+    /// Stops waiting for replicas if the oldest deferred acknowledgement has timed out.
     pub(super) fn expire(&self) {
         if self.time_until_expiry() != Some(Duration::ZERO) {
             return;
@@ -154,7 +154,7 @@ impl Copies {
         let mut alarm = Alarm::default();
         let deadline = env::now().checked_add(limit);
         let mut all_answered = pin!(async {
-            while !self.state.locked().held.is_empty() {
+            while !self.state.locked().deferred.is_empty() {
                 self.answered.notified().await;
             }
         });
@@ -172,18 +172,18 @@ impl Copies {
         self.durable.locked().take();
     }
 
-    /// Fails the held acknowledgements, because another writer has taken over and no replica has
+    /// Fails the deferred acknowledgements, because another writer has taken over and no replica has
     /// their entries.
     pub(super) fn refuse(&self, error: &StorageError) {
         self.end(&AppendError::Fenced(error.clone()));
     }
 
     fn end(&self, error: &AppendError) {
-        let held = std::mem::take(&mut self.state.locked().held);
+        let deferred = std::mem::take(&mut self.state.locked().deferred);
         self.answered.notify_one();
-        for Held {
+        for Deferred {
             weight, answers, ..
-        } in held
+        } in deferred
         {
             self.queue.release(weight);
             for (answer, outcome) in answers {
@@ -199,7 +199,7 @@ impl Copies {
         (state.copied, state.is_alone)
     }
 
-    fn answer(&self, released: Vec<Held>) {
+    fn answer(&self, released: Vec<Deferred>) {
         let Some(last) = released.last() else { return };
         self.answered.notify_one();
         let position = last.position;
@@ -210,9 +210,9 @@ impl Copies {
                 is_news
             });
         }
-        for held in released {
-            self.queue.release(held.weight);
-            for (answer, outcome) in held.answers {
+        for deferred in released {
+            self.queue.release(deferred.weight);
+            for (answer, outcome) in deferred.answers {
                 // The caller may have stopped waiting.
                 let _ = answer.send(outcome);
             }
@@ -222,10 +222,14 @@ impl Copies {
 
 impl State {
     /// Takes the acknowledgements that no longer need to wait.
-    fn release(&mut self) -> Vec<Held> {
+    fn release(&mut self) -> Vec<Deferred> {
         let copied = self.copied.unwrap_or_default();
-        let is_due = |held: &Held| self.is_alone || held.position <= copied;
-        let due = self.held.iter().take_while(|held| is_due(held)).count();
-        self.held.drain(..due).collect()
+        let is_due = |deferred: &Deferred| self.is_alone || deferred.position <= copied;
+        let due = self
+            .deferred
+            .iter()
+            .take_while(|deferred| is_due(deferred))
+            .count();
+        self.deferred.drain(..due).collect()
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Only [`record_panic_locations`] installs the hook. Without it, a panic has only its message.
 //!
-//! A panic in an actor is *held*. The previous hook, which would print all the executor's frames,
+//! A panic in an actor is *deferred*. The previous hook, which would print all the executor's frames,
 //! is not called. The panic is instead reported at the end of the poll, where the actor's path is
 //! known. A second panic may abort the process before that. It therefore prints the first panic
 //! immediately, and is then printed as usual.
@@ -32,14 +32,14 @@ struct PanicSite {
 }
 
 /// A panic that has not been reported yet.
-struct Held {
+struct Deferred {
     message: String,
     site: Option<PanicSite>,
 }
 
 thread_local! {
     static LAST: RefCell<Option<PanicSite>> = const { RefCell::new(None) };
-    static HELD: Cell<Option<Held>> = const { Cell::new(None) };
+    static DEFERRED: Cell<Option<Deferred>> = const { Cell::new(None) };
 }
 
 /// Records where each panic of this process happens, so that exit reasons include the location.
@@ -84,33 +84,33 @@ fn hold(info: &PanicHookInfo<'_>, site: Option<PanicSite>) -> bool {
         return false;
     }
     let message = text(info.payload()).to_owned();
-    let held = Held { message, site };
-    let before = HELD.try_with(|slot| slot.replace(Some(held)));
+    let deferred = Deferred { message, site };
+    let before = DEFERRED.try_with(|slot| slot.replace(Some(deferred)));
     match before {
-        Ok(None) => scope::defer(|core| report_held(Some(&core.path()))),
+        Ok(None) => scope::defer(|core| report_deferred(Some(&core.path()))),
         // The process may be about to abort, so print the first panic now.
         Ok(Some(first)) => {
             eprintln!("{first}");
-            HELD.set(None);
+            DEFERRED.set(None);
             false
         }
         Err(_) => false,
     }
 }
 
-/// Reports the held panic, if there is one.
-fn report_held(path: Option<&str>) {
-    let Some(held) = HELD.take() else {
+/// Reports the deferred panic, if there is one.
+fn report_deferred(path: Option<&str>) {
+    let Some(deferred) = DEFERRED.take() else {
         return;
     };
     if tracing::enabled!(tracing::Level::ERROR) {
-        tracing::error!(path, "{held}");
+        tracing::error!(path, "{deferred}");
     } else {
-        eprintln!("{}: {held}", path.unwrap_or_default());
+        eprintln!("{}: {deferred}", path.unwrap_or_default());
     }
 }
 
-impl fmt::Display for Held {
+impl fmt::Display for Deferred {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "panicked: {}", self.message)?;
         let Some(PanicSite {

@@ -29,7 +29,7 @@ pub(crate) const LENGTH_MAX: usize = 256 << 20;
 const MAGIC: u32 = u32::from_le_bytes(*b"tWf1");
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Holds {
+pub(crate) enum FrameKind {
     Entries = 0,
     Table = 1,
 }
@@ -44,7 +44,7 @@ pub(crate) struct FrameHead {
     pub(crate) position: u64,
     pub(crate) epoch: u64,
     pub(crate) previous: u32,
-    pub(crate) holds: Holds,
+    pub(crate) kind: FrameKind,
     pub(crate) time_ms: u64,
 }
 
@@ -110,9 +110,9 @@ impl FrameHead {
             position: u64_at(bytes, 16),
             epoch: u64_at(bytes, 24),
             previous: u32_at(bytes, 32),
-            holds: match u32_at(bytes, 36) {
-                0 => Holds::Entries,
-                1 => Holds::Table,
+            kind: match u32_at(bytes, 36) {
+                0 => FrameKind::Entries,
+                1 => FrameKind::Table,
                 _ => return None,
             },
             time_ms: u64_at(bytes, 40),
@@ -182,7 +182,7 @@ impl FrameBuilder {
         bytes[16..24].copy_from_slice(&head.position.to_le_bytes());
         bytes[24..32].copy_from_slice(&head.epoch.to_le_bytes());
         bytes[32..36].copy_from_slice(&head.previous.to_le_bytes());
-        bytes[36..40].copy_from_slice(&(head.holds as u32).to_le_bytes());
+        bytes[36..40].copy_from_slice(&(head.kind as u32).to_le_bytes());
         bytes[40..48].copy_from_slice(&head.time_ms.to_le_bytes());
         let checksum = self.place.checksum(self.offset, &bytes[8..]);
         bytes[4..8].copy_from_slice(&checksum.to_le_bytes());

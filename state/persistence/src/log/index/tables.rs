@@ -2,7 +2,7 @@
 
 use crate::common::files::file_of;
 use crate::log::Shared;
-use crate::log::format::frame::{self, Holds};
+use crate::log::format::frame::{self, FrameKind};
 use crate::log::format::table::{self, Mention};
 use crate::log::format::{ChecksumSeed, header};
 use crate::log::scan::{Expected, Found, frame_at, scan};
@@ -22,7 +22,7 @@ impl Shared {
         };
         let (place, mut source) = self.source(segment);
         let found = frame_at(place, &mut source, header::LENGTH + frame_bytes).await?;
-        Ok(found.filter(|found| found.head.holds == Holds::Table))
+        Ok(found.filter(|found| found.head.kind == FrameKind::Table))
     }
 
     /// Visits what the table of a finished segment mentions, if it has an intact one.

@@ -1,6 +1,6 @@
 //! Effects that wait for their events to be durable.
 //!
-//! An actor has one [`Release`] future while it has held effects, and none otherwise. That future
+//! An actor has one [`Release`] future while it has deferred effects, and none otherwise. That future
 //! awaits the appends in order, so effects run in the order in which they were requested. After an
 //! append has failed or an effect has panicked, no further effect runs.
 
@@ -19,7 +19,7 @@ use super::host::Release;
 use crate::Appending;
 use crate::abbreviated::Abbreviated;
 
-/// The maximum number of messages whose effects are held. At this limit, the actor waits too.
+/// The maximum number of messages whose effects are deferred. At this limit, the actor waits too.
 const HELD_MAX: usize = 16 << 10;
 
 pub(super) enum Effect {
@@ -40,12 +40,12 @@ impl Effect {
 }
 
 /// The pending append and the effects of one message.
-pub(super) struct Held {
+pub(super) struct Deferred {
     appending: Option<Appending>,
     effects: Vec<Effect>,
 }
 
-impl Held {
+impl Deferred {
     pub(super) fn new(appending: Option<Appending>, effects: Vec<Effect>) -> Self {
         Self { appending, effects }
     }
@@ -72,8 +72,8 @@ impl Held {
     }
 }
 
-/// The held effects of one actor.
-pub(super) struct HeldBack {
+/// The deferred effects of one actor.
+pub(super) struct DeferredQueue {
     /// The name of the journal, for the log.
     journal: Arc<str>,
     queue: Mutex<Queue>,
@@ -84,7 +84,7 @@ pub(super) struct HeldBack {
 #[derive(Default)]
 struct Queue {
     /// The messages behind the one that is being released.
-    waiting: VecDeque<Held>,
+    waiting: VecDeque<Deferred>,
     /// Whether a [`Release`] exists.
     is_served: bool,
     /// The failure that has made the state of the actor unusable.
@@ -92,7 +92,7 @@ struct Queue {
     on_failure: Option<Box<dyn FnOnce(Failure) + Send>>,
 }
 
-impl HeldBack {
+impl DeferredQueue {
     pub(super) fn new(journal: Arc<str>) -> Self {
         Self {
             journal,
@@ -123,20 +123,20 @@ impl HeldBack {
         report(failure);
     }
 
-    /// Holds effects back. The caller must run the release, if one is returned.
-    pub(super) fn push(self: &Arc<Self>, held: Held) -> Option<Release> {
+    /// Defers effects. The caller must run the release, if one is returned.
+    pub(super) fn push(self: &Arc<Self>, deferred: Deferred) -> Option<Release> {
         let mut queue = self.queue();
         if queue.failure.is_some() {
             drop(queue);
-            refuse(held.effects);
+            refuse(deferred.effects);
             return None;
         }
         if std::mem::replace(&mut queue.is_served, true) {
-            queue.waiting.push_back(held);
+            queue.waiting.push_back(deferred);
             return None;
         }
         drop(queue);
-        Some(Box::pin(self.clone().serve(held)))
+        Some(Box::pin(self.clone().serve(deferred)))
     }
 
     /// Waits until fewer than `HELD_MAX` messages are queued.
@@ -160,17 +160,17 @@ impl HeldBack {
     }
 
     /// Releases `first`, and then the queue until it is empty.
-    async fn serve(self: Arc<Self>, first: Held) {
+    async fn serve(self: Arc<Self>, first: Deferred) {
         let mut next = Some(first);
-        while let Some(held) = next {
-            next = match held.release().await {
+        while let Some(deferred) = next {
+            next = match deferred.release().await {
                 Ok(()) => self.pop(),
                 Err(failure) => return self.fail(failure),
             };
         }
     }
 
-    fn pop(&self) -> Option<Held> {
+    fn pop(&self) -> Option<Deferred> {
         let mut queue = self.queue();
         let was_full = queue.waiting.len() >= HELD_MAX;
         let next = queue.waiting.pop_front();
@@ -191,7 +191,8 @@ impl HeldBack {
             (std::mem::take(&mut queue.waiting), queue.on_failure.take())
         };
         // The later messages were handled in a state that may never become durable.
-        rest.into_iter().for_each(|held| refuse(held.effects));
+        rest.into_iter()
+            .for_each(|deferred| refuse(deferred.effects));
         if let Some(report) = report {
             report(failure);
         }
