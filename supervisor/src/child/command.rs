@@ -27,7 +27,7 @@ impl WeakCommandSender {
 
 impl CommandSender {
     /// Creates the channel for the next incarnation, set to `Run`, and returns its receiver.
-    pub(super) fn renew(&mut self) -> watch::Receiver<ChildCommand> {
+    pub(super) fn reopen(&mut self) -> watch::Receiver<ChildCommand> {
         let (sender, receiver) = watch::channel(ChildCommand::Run);
         self.0 = Some(Arc::new(sender));
         receiver

@@ -58,7 +58,7 @@ impl<E: Into<Failure> + Send + 'static> ChildKind for JoinKind<E> {
             Err(error) => return reporter.report(ExitReason::Failed(error.into())),
         };
         let spawner = self.spawner.clone();
-        let commands = self.commands.renew();
+        let commands = self.commands.reopen();
         let restart = self.restart;
         let mut turn = self.turns.take_next();
         let ChildContext {

@@ -85,7 +85,7 @@ impl ChildKind for RactorKind {
             Ok(runtime) => runtime,
             Err(error) => return reporter.report(ExitReason::Failed(error.into())),
         };
-        let commands = self.commands.renew();
+        let commands = self.commands.reopen();
         let mut turn = self.turns.take_next();
         let factory = self.factory.clone();
         let terms = self.terms.clone();

@@ -283,7 +283,7 @@ impl ChildKind for TaskKind {
         };
 
         // Each incarnation has its own channel, so that an earlier stop does not affect it.
-        let commands = self.commands.renew();
+        let commands = self.commands.reopen();
         let own_commands = self.commands.downgrade();
         let readiness = Arc::new(Readiness {
             observer: self.child.observer.clone(),

@@ -463,7 +463,7 @@ impl SupervisorCell {
     }
 
     /// Gives the shutdown that follows a plan a whole grace period, which a step may have used up.
-    pub(crate) fn renew_grace_period(&self) {
+    pub(crate) fn restart_grace_period(&self) {
         if let Some(period) = &mut *self.grace.locked() {
             *period = Arc::default();
         }

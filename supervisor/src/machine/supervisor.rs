@@ -418,7 +418,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Resets an exited supervisor for its next start, with only the children in `keep`, in that
     /// order. Keys, generations and histories are kept, so that stale events are not mistaken for
     /// new ones. It has no effect before [`Command::Exit`].
-    pub fn renew(&mut self, keep: &[ChildKey]) {
+    pub fn reset(&mut self, keep: &[ChildKey]) {
         if !self.has_ended() {
             return;
         }

@@ -184,7 +184,7 @@ impl ShutdownPlan {
         for phase in self.phases {
             phases.push(phase.run(tree, &hold, &known).await);
         }
-        tree.cell.renew_grace_period();
+        tree.cell.restart_grace_period();
 
         // The parent may restart a subtree at once, and that incarnation has all its children.
         let _holder = tree.cell.is_root().then_some(holder);

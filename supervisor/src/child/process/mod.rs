@@ -201,7 +201,7 @@ impl ChildKind for ProcessKind {
             path: self.child.path.clone(),
             terms: self.terms.clone(),
             reaper: self.reaper.clone(),
-            commands: self.commands.renew(),
+            commands: self.commands.reopen(),
             is_recycled: self.is_recycled.clone(),
             id: self.id.clone(),
         };

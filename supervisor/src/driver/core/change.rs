@@ -137,7 +137,7 @@ impl Core {
     /// Prepares a restart of the supervisor: added children are removed, and removed ones return.
     pub(super) fn restore_specification(&mut self, cell: &SupervisorCell) {
         // The removal comes first, because an added child may have the ID of one that returns.
-        self.machine.renew(&self.specified_keys());
+        self.machine.reset(&self.specified_keys());
         self.execute_removals();
         self.listed.clear();
 

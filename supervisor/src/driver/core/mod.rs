@@ -352,7 +352,7 @@ impl Core {
             self.abandon();
         }
         self.release_specifications();
-        self.machine.renew(&[]);
+        self.machine.reset(&[]);
         self.execute_removals();
     }
 

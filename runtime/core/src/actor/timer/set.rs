@@ -119,7 +119,7 @@ impl<M: Send + 'static> TimerSet<M> {
     }
 
     /// Makes the alarm ring at the first check or earlier.
-    fn renew_alarm(self: &Arc<Self>, state: &mut State<M>) {
+    fn reset_alarm(self: &Arc<Self>, state: &mut State<M>) {
         if let Some(at) = state.schedule.first_check() {
             self.ring_by(state, at);
         }
@@ -140,7 +140,7 @@ impl<M: Send + 'static> TimerSet<M> {
             Next::Wait => {}
             Next::End => ended = state.schedule.remove(key),
         }
-        self.renew_alarm(&mut state);
+        self.reset_alarm(&mut state);
         drop(state);
 
         if let Some(ended) = ended {
@@ -225,7 +225,7 @@ impl<M: 'static> Drop for TimerSet<M> {
 }
 
 impl<M: Send + 'static> Ring for TimerSet<M> {
-    /// Checks one timer. If more are due, the renewed alarm rings at once, after the earlier alarms
+    /// Checks one timer. If more are due, the reset alarm rings at once, after the earlier alarms
     /// of other actors.
     fn ring(self: Arc<Self>, alarm: Alarm, now: Instant) {
         prefetch_all_to_write(self.owner.as_ptr());
@@ -249,7 +249,7 @@ impl<M: Send + 'static> Ring for TimerSet<M> {
             let next = timer.on_check(&cell.core, now);
             self.perform(state, key, next);
         } else {
-            self.renew_alarm(&mut state);
+            self.reset_alarm(&mut state);
             // This may be the last reference to the cell, whose drop releases queued messages.
             drop(state);
         }
