@@ -49,7 +49,19 @@ impl Drop for Leave {
 }
 
 impl Links {
-    /// Waits until the accepted tells have reached their mailboxes, as [`shutdown`](Self::shutdown)
+    /// Returns a future that waits until the application's asks that are in flight now have ended.
+    #[doc(hidden)]
+    pub fn asks_ended(&self) -> impl Future<Output = ()> + Send + use<> {
+        let peers = Vec::from_iter(self.shared.peers.locked().values().cloned());
+        let waits = Vec::from_iter(peers.into_iter().map(Peer::asks_ended));
+        async move {
+            for wait in waits {
+                wait.await;
+            }
+        }
+    }
+
+    /// Waits for the accepted tells and the asks in flight, as [`shutdown`](Self::shutdown)
     /// does. New messages are rejected until the result is dropped.
     #[doc(hidden)]
     pub async fn flush(&self) -> impl Send + Sync + '_ {
@@ -68,11 +80,11 @@ impl Links {
         };
         let close_timeout = self.shared.config.close_timeout;
         // After a timeout, the peers report what is left.
-        let _ = timeout(
+        let tells = timeout(
             close_timeout.saturating_mul(FLUSH_TIMEOUT_FACTOR),
             confirmed,
-        )
-        .await;
+        );
+        let _ = tokio::join!(biased; tells, timeout(close_timeout, self.asks_ended()));
         peers.iter().for_each(|peer| peer.report_flush());
         flush
     }
@@ -81,8 +93,8 @@ impl Links {
     ///
     /// New messages are rejected. Accepted tells have five times the
     /// [`close_timeout`](crate::LinkConfig::close_timeout), 10 seconds by default, to reach their
-    /// mailboxes. A warning names the receivers that have not confirmed them by then. After that,
-    /// queued replies are written, and asks in flight fail.
+    /// mailboxes. A warning names the receivers that have not confirmed them by then. The asks in
+    /// flight have one `close_timeout`. After that, queued replies are written, and remaining asks fail.
     ///
     /// # Cancel safety
     ///
@@ -90,6 +102,12 @@ impl Links {
     /// messages again. After that, they close in the background.
     pub async fn shutdown(&self) {
         let _flush = self.flush().await;
+        self.finish().await;
+    }
+
+    /// Takes the steps of a [`shutdown`](Self::shutdown) that follow the flush.
+    #[doc(hidden)]
+    pub async fn finish(&self) {
         self.shared.close();
 
         // Allow one `close_timeout` for the goodbye, and another for a busy machine.
@@ -132,6 +150,11 @@ impl Shared {
         for peer in self.peers_of(node) {
             peer.deliver_accepted(names, awaiting).await;
         }
+    }
+
+    /// Returns whether the links have been closed permanently.
+    pub fn is_closed(&self) -> bool {
+        self.closed.load(Ordering::SeqCst)
     }
 
     /// Waits until all tasks have stopped. They stay in their set, because dropping it would abort

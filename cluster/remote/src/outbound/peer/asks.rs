@@ -61,6 +61,16 @@ impl Asks {
         self.by_number.is_empty()
     }
 
+    pub(super) fn contains(&self, number: u64) -> bool {
+        self.by_number.contains_key(&number)
+    }
+
+    pub(super) fn numbers_of_application(&self) -> Vec<u64> {
+        let asks = self.by_number.iter();
+        let meant = asks.filter(|(_, ask)| ask.is_of_application);
+        meant.map(|(number, _)| *number).collect()
+    }
+
     #[inline]
     pub(super) fn insert(&mut self, number: u64, ask: AskInFlight) {
         if let Some(by_message) = &mut self.by_message {

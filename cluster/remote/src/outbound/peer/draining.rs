@@ -7,10 +7,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Peer,
-    state::{ChannelId, State},
-};
+use super::{Peer, channel::ChannelId, state::State};
 use crate::outbound::ticket::Ticket;
 
 /// A sender may have chosen its receiver just before the first pass, and send just after it.

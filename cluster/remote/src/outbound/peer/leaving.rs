@@ -8,11 +8,14 @@
 //!
 //! Both apply only to the [application's channels](super::TargetKey::is_of_application).
 
+use std::sync::Arc;
+
 use treewarden_runtime::AskError;
 
 use super::{
     Peer,
-    state::{Aftermath, Channel, ChannelId, Phase, State},
+    channel::{Channel, ChannelId},
+    state::{Aftermath, Phase, State},
 };
 use crate::{
     error::{LinkError, RemoteAskError},
@@ -67,6 +70,18 @@ impl Peer {
     pub(crate) async fn flushed(&self) {
         self.until_none(|channel| channel.unconfirmed_tells() > 0)
             .await;
+    }
+
+    /// Returns a future that waits until the application's asks that are in flight now have ended.
+    pub(crate) fn asks_ended(self: Arc<Self>) -> impl Future<Output = ()> + Send {
+        let mut pending = self.locked().asks.numbers_of_application();
+        async move {
+            self.until(|state| {
+                while pending.pop_if(|ask| !state.asks.contains(*ask)).is_some() {}
+                pending.is_empty()
+            })
+            .await;
+        }
     }
 
     /// Logs the tells that the flush has left unconfirmed.

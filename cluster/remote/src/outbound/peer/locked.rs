@@ -5,14 +5,15 @@ use std::{
     sync::MutexGuard,
 };
 
-use super::state::State;
-use crate::connection::pipe::Signals;
+use super::{Peer, state::State};
 
-/// A guard whose drop releases the lock, and then wakes the link's writer if new data is queued.
+/// A guard whose drop releases the lock, and then wakes the link's writer if new data is queued,
+/// and the tasks that [wait](Peer::until) for a change.
 pub(super) struct Locked<'p> {
     /// Always `Some` until the guard is dropped.
     pub(super) state: Option<MutexGuard<'p, State>>,
-    pub(super) signals: &'p Signals,
+    pub(super) peer: &'p Peer,
+    pub(super) wakes_waiters: bool,
 }
 
 const HELD: &str = "it is held until it is dropped";
@@ -36,9 +37,18 @@ impl DerefMut for Locked<'_> {
 impl Drop for Locked<'_> {
     #[inline]
     fn drop(&mut self) {
-        let released = self.state.take();
-        if released.is_some_and(|mut state| state.queue.take_news()) {
-            self.signals.work.notify_one();
+        let Some(mut state) = self.state.take() else {
+            return;
+        };
+        let has_news = state.queue.take_news();
+        let has_waiters = self.wakes_waiters && std::mem::take(&mut state.has_waiters);
+        drop(state);
+
+        if has_news {
+            self.peer.signals.work.notify_one();
+        }
+        if has_waiters {
+            self.peer.changed.notify_waiters();
         }
     }
 }

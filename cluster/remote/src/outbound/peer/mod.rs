@@ -17,6 +17,7 @@
 //!   that grows with the number of failures.
 
 mod asks;
+mod channel;
 mod closing;
 mod draining;
 mod holding;
@@ -24,9 +25,11 @@ mod leaving;
 mod locked;
 mod places;
 mod releases;
+mod sending;
 mod state;
 mod target;
 mod unused;
+mod waiting;
 
 use std::{
     fmt,
@@ -91,6 +94,8 @@ pub(crate) struct Peer {
     stop: StopSender,
     signals: Signals,
     echoed: Notify,
+    /// Wakes the tasks in [`until`](Self::until).
+    changed: Notify,
     state: Mutex<State>,
     /// When unsent messages were last logged as a warning.
     warned_at: Mutex<Option<Instant>>,
@@ -116,6 +121,7 @@ impl Peer {
             stop: watch::Sender::new(None),
             signals: Signals::default(),
             echoed: Notify::new(),
+            changed: Notify::new(),
             state: Mutex::new(State::new()),
             warned_at: Mutex::default(),
         })
@@ -125,7 +131,8 @@ impl Peer {
     fn locked(&self) -> Locked<'_> {
         Locked {
             state: Some(self.state.locked()),
-            signals: &self.signals,
+            peer: self,
+            wakes_waiters: true,
         }
     }
 

@@ -5,7 +5,7 @@ use std::{fmt, sync::Arc};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{MessageContext, wire::codec::trial};
 
-use super::{Peer, state::ChannelId};
+use super::{Peer, channel::ChannelId};
 use crate::{
     codec::CodecError,
     lane::Lane,
