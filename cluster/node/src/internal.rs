@@ -12,6 +12,7 @@ pub use crate::groups::calls::keyed::{
 };
 pub use crate::groups::calls::named::reception_group;
 pub use crate::server::{Server, Serving};
+pub use crate::singleton::candidates::Participation;
 
 /// Spawns one of Treewarden's own actors at the path `/$NAME#NUMBER`.
 ///

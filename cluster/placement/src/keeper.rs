@@ -161,6 +161,7 @@ async fn serve(
 
     let is_exclusive = config.singleton.is_exclusive();
     let mut election = node.singleton(&name, config.singleton.clone());
+    election.check_room()?;
     let mut term = None;
     let mut losses = Losses::new(&config.singleton);
     cx.ready();

@@ -11,6 +11,7 @@ use std::sync::{
 
 use treewarden_cluster::{
     Node,
+    internal::Participation,
     membership::{Candidacy, MemberInfo, NodeId},
     singleton::SingletonElection,
 };
@@ -64,12 +65,7 @@ impl Succession {
 pub(crate) fn candidates(node: &Node, name: &str, role: Option<&String>) -> Vec<NodeId> {
     let singleton = Candidacy::hash(name);
     let is_candidate = |member: &MemberInfo| {
-        let is_listed = match Candidacy::all_of(&member.record) {
-            Some(mut all) => all.any(|one| one.singleton == singleton),
-            // A node that does not publish its candidacies counts as a candidate.
-            None => member.record.metadata.stream_addr.is_some(),
-        };
-        is_listed
+        Participation::of(&member.record, singleton) != Participation::Absent
             && member.state.is_reachable()
             && role.is_none_or(|role| member.record.metadata.roles.contains(role))
     };

@@ -14,7 +14,8 @@ use super::socket::SocketsGuard;
 use super::view::{SharedView, View, lock};
 use crate::datagram::{Key, Refusals};
 use crate::swim::{
-    Candidacy, Event, Machine, MemberInfo, Metadata, NodeId, NodeName, Notice, State, Stats,
+    Candidacy, Event, Machine, MemberInfo, Metadata, MetadataError, NodeId, NodeName, Notice,
+    State, Stats,
 };
 
 /// The counters of an agent. They never decrease.
@@ -383,17 +384,22 @@ impl AgentHandle {
         let _ = self.commands.send(Command::Epoch(epoch)).await; // The agent may have stopped.
     }
 
-    /// Publishes the singletons for which this node is a candidate.
+    /// Publishes the singletons for which this node is a candidate. Each needs a
+    /// [reservation](Self::reserve_candidacy).
     #[doc(hidden)]
     pub async fn set_candidacies(&self, all: Vec<Candidacy>) {
         let _ = self.commands.send(Command::Candidacies(all)).await; // The agent may have stopped.
     }
 
-    /// Returns a receiver of whether this node's record lists its candidacies. It does not if they
-    /// do not fit.
+    /// Reserves room for a singleton's candidacy in this node's record, until the result and its clones
+    /// are dropped. The metadata cannot grow into that room.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`MetadataError::TooLarge`] if the record is full.
     #[doc(hidden)]
-    pub fn lists_candidacies(&self) -> watch::Receiver<bool> {
-        lock(&self.view).lists_candidacies.subscribe()
+    pub fn reserve_candidacy(&self, singleton: u32) -> Result<Arc<()>, MetadataError> {
+        lock(&self.view).reserve_candidacy(singleton)
     }
 
     /// Returns the [counters](Self::stats) as of the agent's last step, without waiting for it.

@@ -95,7 +95,9 @@ impl Prepared {
 
         // The first record that other members receive must already state that this member is a
         // candidate for no singleton, so this precedes the join.
-        machine.start_without_candidacies();
+        machine
+            .start_without_candidacies()
+            .map_err(AgentError::Settings)?;
 
         if !config.counts_seeds {
             machine.ignore_quorum_of_seeds();

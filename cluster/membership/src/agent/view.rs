@@ -1,15 +1,21 @@
 //! A copy of the membership view, which handles read without waiting for the driver task.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 
 use tokio::sync::watch;
 
 use super::handle::AgentStats;
 use crate::swim::{
-    BootUid, Candidacy, DownReason, Machine, MemberInfo, Metadata, NodeId, NodeName, State,
+    BootUid, Candidacy, DownReason, Machine, MemberInfo, Metadata, MetadataError, NodeId, NodeName,
+    State,
 };
 use treewarden_base::sync::MutexExt;
+
+/// The part of a record that a new candidacy leaves free for the values that a node adds while it runs,
+/// such as a short note of a cordon.
+const SPARE_BYTES: usize = 40;
 
 /// Shared between the task, which writes, and the handles.
 pub(super) type SharedView = Arc<Mutex<View>>;
@@ -37,8 +43,9 @@ pub(super) struct View {
     pub(super) my_metadata: Metadata,
     /// Signals a change of `my_metadata`, for which there is no event.
     pub(super) my_metadata_changed: watch::Sender<()>,
-    /// Whether this member's record lists its candidacies.
-    pub(super) lists_candidacies: watch::Sender<bool>,
+    /// The singletons that have room in this member's record, each for as long as its guard exists.
+    rooms: BTreeMap<u32, Weak<()>>,
+    addr: SocketAddr,
     pub(super) stats: AgentStats,
     /// The greatest singleton epoch that this node knows.
     pub(super) epoch_seen: u64,
@@ -59,7 +66,8 @@ impl View {
             stays_down: false,
             my_metadata: machine.record().metadata.clone(),
             my_metadata_changed: watch::Sender::new(()),
-            lists_candidacies: watch::Sender::new(lists_candidacies(machine)),
+            rooms: BTreeMap::new(),
+            addr: machine.record().addr,
             stats: AgentStats::default(),
             epoch_seen: machine.epoch_seen(),
             has_met_a_member: false,
@@ -75,9 +83,26 @@ impl View {
         self.stats = stats;
         self.has_lost_contact = machine.has_lost_contact();
         self.has_quorum_of_seeds = machine.has_quorum_of_seeds();
-        let is_listed = lists_candidacies(machine);
-        self.lists_candidacies
-            .send_if_modified(|was| std::mem::replace(was, is_listed) != is_listed);
+    }
+
+    /// See [`AgentHandle::reserve_candidacy`](super::AgentHandle::reserve_candidacy).
+    pub(super) fn reserve_candidacy(&mut self, singleton: u32) -> Result<Arc<()>, MetadataError> {
+        if let Some(room) = self.rooms.get(&singleton).and_then(Weak::upgrade) {
+            return Ok(room);
+        }
+
+        self.rooms.retain(|_, room| room.strong_count() > 0);
+        let count = self.rooms.len() + 1;
+        Candidacy::check_room(self.addr, &self.my_metadata, count, SPARE_BYTES)?;
+        let room = Arc::new(());
+        self.rooms.insert(singleton, Arc::downgrade(&room));
+        Ok(room)
+    }
+
+    /// Checks that this metadata leaves the room that singletons have reserved.
+    pub(super) fn check_metadata(&self, metadata: &Metadata) -> Result<(), MetadataError> {
+        let reserved = self.rooms.values().filter(|room| room.strong_count() > 0);
+        Candidacy::check_room(self.addr, metadata, reserved.count(), 0)
     }
 
     /// Sets the row of a name, or removes it if `row` is `None`.
@@ -121,10 +146,6 @@ impl View {
         let names = self.by_age.iter().map(|(_, name)| name);
         names.filter_map(|name| self.members.get(name))
     }
-}
-
-fn lists_candidacies(machine: &Machine) -> bool {
-    Candidacy::all_of(machine.record()).is_some()
 }
 
 pub(super) fn lock(view: &SharedView) -> MutexGuard<'_, View> {

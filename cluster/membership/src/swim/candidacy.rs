@@ -1,7 +1,10 @@
 //! The singletons for which a member is a candidate, as its record publishes them.
 
-use super::metadata::Record;
-use super::wire::candidacies_of;
+use std::net::SocketAddr;
+
+use super::machine::check_record;
+use super::metadata::{Metadata, MetadataError, Record};
+use super::wire::{Versions, candidacies_of, trailing_bytes};
 
 /// A member's participation in the election of one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,8 +22,30 @@ impl Candidacy {
         name.bytes().fold(0x811c_9dc5, step) >> 1
     }
 
-    /// Returns a member's candidacies, or `None` if they do not fit beside its metadata.
+    /// Returns a member's candidacies, or `None` if its record has no list of them.
     pub fn all_of(record: &Record) -> Option<impl Iterator<Item = Self>> {
         candidacies_of(record)
+    }
+
+    /// Checks that the metadata leaves room for `count` candidacies and `spare` further bytes, however
+    /// the epoch and the record's version grow.
+    pub(crate) fn check_room(
+        addr: SocketAddr,
+        metadata: &Metadata,
+        count: usize,
+        spare: usize,
+    ) -> Result<(), MetadataError> {
+        let any = Self {
+            singleton: 0,
+            is_running: false,
+        };
+        let list = trailing_bytes(u64::MAX, Some(&vec![any; count]));
+        check_record(&Record {
+            version: u64::MAX,
+            addr,
+            metadata: metadata.clone(),
+            versions: Versions::SUPPORTED,
+            unknown: vec![0; list.len() + spare].into(),
+        })
     }
 }

@@ -80,7 +80,7 @@ impl Default for Metadata {
 pub enum MetadataError {
     /// The encoded record would be too large.
     #[error(
-        "the metadata and address take {bytes} bytes, but the limit is {RECORD_BYTES_MAX}; the metadata was not changed"
+        "the metadata, the address and the list of singletons take {bytes} bytes, but the limit is {RECORD_BYTES_MAX}; the metadata was not changed"
     )]
     TooLarge {
         /// The size of the encoded record in bytes.

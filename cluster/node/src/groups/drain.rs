@@ -160,8 +160,15 @@ async fn confirm(directory: Arc<Directory>, request: Flush) {
         let names = request.names.as_deref();
         let awaiting = request.awaiting;
         links.deliver_accepted(&request.node, names, awaiting).await;
+
+        // The end of this node's links also ends that wait. Its messages may still wait on the other
+        // node, which must then treat this one like a node that has crashed.
+        if links.is_closed() {
+            request.confirmed.refuse(AskError::Disconnected);
+        } else {
+            request.confirmed.send(());
+        }
         drop(links);
-        request.confirmed.send(());
     };
 
     // The announcement ends when the node is down, or its leave is cancelled. A backlog can last
@@ -383,6 +390,11 @@ impl Leaving {
         let is_busy = || Instant::now() < deadline && has_messages();
         flush_in_time(directory, None, is_busy).await;
         Some(leaving)
+    }
+
+    /// Waits until the application's asks from other nodes have ended. The caller must limit the time.
+    pub(crate) async fn asks_ended(&self) {
+        flush(&self.0, None, Awaiting::Replies).await;
     }
 }
 

@@ -10,7 +10,7 @@ use std::{
     },
 };
 
-use tokio::sync::Notify;
+use tokio::sync::{Notify, RwLock};
 use treewarden_base::task;
 use treewarden_runtime::{ActorRef, System, plumbing::Intake};
 
@@ -19,6 +19,7 @@ use super::{
     drain::{self, STOPPED, WHOLE_NODE},
     entry::{Address, CLAIMED_BY_SINGLETON, Found, GroupError},
     local::{Local, LocalActor, LocalAsks, Targets},
+    marks,
     reference::ClusterRef,
     replica::Replica,
     subscription::{Changes, Subscribers, is_bookkeeping},
@@ -38,6 +39,8 @@ pub(crate) struct Directory {
     generation: AtomicU64,
     pub(super) watches: Watches,
     pub(super) hints: Hints,
+    /// Each ask by name or key holds a read lock through all its attempts.
+    pub(crate) asks_by_name: RwLock<()>,
     pub(super) system: System,
     targets: Targets,
     /// The boots of this process under which references to its actors have been encoded.
@@ -150,6 +153,7 @@ impl Directory {
             generation: AtomicU64::new(0),
             watches: Watches::new(),
             hints: Hints::default(),
+            asks_by_name: RwLock::default(),
             system: system.clone(),
             targets: Targets::new(system.clone()),
             boots: Mutex::default(),
@@ -165,8 +169,13 @@ impl Directory {
     pub(crate) fn with<R>(&self, act: impl FnOnce(&mut State) -> R) -> R {
         let mut state = self.locked();
         let result = act(&mut state);
+        let mut changes = Vec::new();
+        while let Some(change) = state.replica.poll_change() {
+            marks::adopt(&mut state.replica, &change);
+            changes.push(change);
+        }
+
         // Changes are published under the lock to preserve their order. Sending never waits.
-        let changes = Vec::from_iter(std::iter::from_fn(|| state.replica.poll_change()));
         if !changes.is_empty() {
             // A reader that sees the new generation must find its watch signaled.
             changes

@@ -37,6 +37,7 @@ pub mod fuzz;
 mod gossip;
 mod handle;
 mod local;
+mod marks;
 mod reference;
 mod replica;
 mod route_error;

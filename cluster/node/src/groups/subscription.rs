@@ -13,7 +13,7 @@ use std::{
 use tokio::task::coop;
 use treewarden_base::sync::MutexExt;
 
-use super::{calls::named::RECEPTION_PREFIX, change::Change, drain::STOPPED};
+use super::{calls::named::RECEPTION_PREFIX, change::Change, drain::STOPPED, marks};
 use crate::presence;
 
 /// The number of unread changes that a subscriber may have even if the directory is empty.
@@ -116,6 +116,7 @@ fn is_public(change: &Change) -> bool {
 /// Returns whether a group is hidden from subscribers and from the lists for operators.
 pub(super) fn is_bookkeeping(group: &str) -> bool {
     group == STOPPED
+        || marks::is_mark(group)
         || group.starts_with(RECEPTION_PREFIX)
         || group.starts_with(presence::GROUP_PREFIX)
 }

@@ -55,7 +55,7 @@ use crate::{
         ExposeError, LinkConfig, LinkCounters, LinkIdentity, LinkKeys, Links, LinksError,
         RemoteMessage, RemoteRef,
     },
-    singleton::{Elections, HandedOver, SingletonConfig, SingletonElection},
+    singleton::{Elections, SingletonConfig, SingletonElection},
     topic::{self, Hub},
     transport::{Credentials, Gate, GatedLinks, Tcp, Tls, Transport},
 };
@@ -79,6 +79,9 @@ const CONVERSATIONS_WAITING_MAX: usize = 16;
 
 /// The timeout of a leave. The leave is gossiped within the preset's `leave_linger`.
 const LEAVE_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// How long a node that leaves waits for its pending asks in both directions.
+const ASK_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// A member of a cluster, whose actors other nodes can reach.
 ///
@@ -608,11 +611,18 @@ impl Node {
     /// Every candidate node calls this once for each singleton, with the same configuration, and
     /// follows the [commands](SingletonElection::next) of the election.
     ///
+    /// The node's gossip record has room for about 100 singletons. Beyond that, this method logs an
+    /// error, and the node is no candidate in the election.
+    ///
     /// # Panics
     ///
     /// Panics outside a tokio runtime.
     pub fn singleton(&self, name: &str, config: SingletonConfig) -> SingletonElection {
-        SingletonElection::new(&self.inner.elections, name, config)
+        let election = SingletonElection::new(&self.inner.elections, name, config);
+        if let Err(error) = election.check_room() {
+            tracing::error!(%error, "this node is no candidate for a singleton");
+        }
+        election
     }
 
     /// Like [`singleton`](Self::singleton), for work that is a supervision tree. A leave waits for
@@ -624,12 +634,9 @@ impl Node {
         name: &str,
         config: SingletonConfig,
     ) -> Result<SingletonElection, Failure> {
-        self.inner.elections.check_room(name)?;
-        Ok(SingletonElection::for_tree(
-            &self.inner.elections,
-            name,
-            config,
-        ))
+        let election = SingletonElection::for_tree(&self.inner.elections, name, config);
+        election.check_room()?;
+        Ok(election)
     }
 
     /// Returns whether this node hands over its singletons in order to leave, or has left.
@@ -649,7 +656,7 @@ impl Node {
 
     // Shutdown.
 
-    /// Stops this node's singletons, delivers its accepted tells, leaves the cluster, and then
+    /// Finishes this node's work as [`shutdown`](Self::shutdown) does, leaves the cluster, and then
     /// gossips the leave for the membership's `leave_linger`.
     ///
     /// Its links are closed after that, and calls through them fail with `ShutDown`. The other nodes
@@ -665,11 +672,9 @@ impl Node {
     /// If the future is dropped before the tells are delivered, the node stays in the cluster and
     /// restarts its singletons.
     pub async fn leave(&self) -> Result<(), AgentCallError> {
-        let (handed_over, _leaving) = self.inner.withdraw().await;
-        let _flush = self.inner.links.flush().await;
+        let _withdrawn = self.inner.withdraw(None).await;
 
         // From here on, the node leaves even if this future is dropped.
-        handed_over.make_permanent();
         let mut closing = ClosingLinks(Some(&self.inner.links));
         let left = self.inner.agent.leave().await;
         if matches!(left, Err(AgentCallError::Refused(_))) {
@@ -680,7 +685,7 @@ impl Node {
         left
     }
 
-    /// Shuts down gracefully: stops the singletons, delivers the accepted tells, closes the links,
+    /// Shuts down gracefully: stops the singletons, finishes the accepted calls, closes the links,
     /// and leaves the cluster.
     ///
     /// Each `Singleton`, `singleton::child` and `Keyed` has its own time to stop. They stop one at a
@@ -692,10 +697,12 @@ impl Node {
     ///
     /// [close]: crate::remote::LinkConfig::close_timeout
     ///
-    /// Asks in flight in both directions fail with
+    /// Before its own tells, the pending asks in both directions have 5 seconds, including those that
+    /// follow a moving actor to its next node. New asks then fail with `ShutDown`, and those that were
+    /// sent in the meantime have one `close_timeout`. An ask that is still in flight after that fails with
     /// [`AskError::Disconnected`](treewarden_runtime::AskError::Disconnected).
     pub async fn shutdown(&self) {
-        self.inner.end(Duration::ZERO).await;
+        self.inner.end(None).await;
     }
 }
 
@@ -752,26 +759,46 @@ impl Inner {
         self.credentials.as_ref()?.ends_at()
     }
 
-    /// Begins each way to leave: stops the singletons, and announces the stop to names, routers and
-    /// references. Dropping the results reverts that.
-    async fn withdraw(&self) -> (HandedOver<'_>, Option<groups::drain::Leaving>) {
+    /// Takes the steps that each way to leave has before it leaves the membership. Dropping the future
+    /// reverts them, and dropping the result lets the links accept messages again.
+    ///
+    /// A `retirement` has its own time for asks, and also waits for those of Treewarden's protocols.
+    async fn withdraw(&self, retirement: Option<Duration>) -> impl Send + Sync + '_ {
         let handed_over = self.elections.hand_over().await;
         self.directory.relay_answers().await;
-        (
-            handed_over,
-            groups::drain::Leaving::announce(&self.directory, self.topics.has_subscribers()).await,
-        )
+        let has_subscribers = self.topics.has_subscribers();
+        let leaving = groups::drain::Leaving::announce(&self.directory, has_subscribers).await;
+
+        // Only the callers' confirmations show that the replies have arrived.
+        let has_asks = self.links.counters().asks_in_hand() > 0;
+        let incoming = async {
+            match (retirement, &leaving) {
+                (Some(time), _) => _ = self.wait_for_replies(time).await,
+                (None, Some(leaving)) if has_asks => {
+                    let _ = timeout(ASK_TIME_MAX, leaving.asks_ended()).await;
+                }
+                (None, _) => {}
+            }
+        };
+
+        // An ask by name may need further attempts, so the links still accept messages.
+        let by_name = async { drop(self.directory.asks_by_name.write().await) };
+        let outgoing = async { tokio::join!(biased; by_name, self.links.asks_ended()) };
+        let time = retirement.map_or(ASK_TIME_MAX, |time| time.min(ASK_TIME_MAX));
+        let _ = tokio::join!(biased; incoming, timeout(time, outgoing));
+
+        let flush = self.links.flush().await;
+        handed_over.make_permanent();
+        (flush, leaving)
     }
 
-    /// Leaves the cluster and stops. The asks that have preceded the announcement get `time_for_asks`.
-    async fn end(&self, time_for_asks: Duration) -> Drained {
-        let (handed_over, _leaving) = self.withdraw().await;
-        self.wait_for_replies(time_for_asks).await;
+    /// Leaves the cluster and stops.
+    async fn end(&self, retirement: Option<Duration>) -> Drained {
+        let _withdrawn = self.withdraw(retirement).await;
         let asks_left = self.links.counters().asks_in_hand();
-        handed_over.make_permanent();
 
         // Other nodes drop their links when they learn of the leave, so the links finish first.
-        self.links.shutdown().await;
+        self.links.finish().await;
 
         match timeout(LEAVE_TIME_MAX, self.agent.leave()).await {
             Ok(Ok(())) => {}
@@ -806,7 +833,7 @@ impl Root for Inner {
     }
 
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        Box::pin(async { _ = self.end(Duration::ZERO).await })
+        Box::pin(async { _ = self.end(None).await })
     }
 }
 

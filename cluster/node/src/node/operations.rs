@@ -66,6 +66,7 @@ impl Node {
     /// [shuts down](Self::shutdown), which hands over its singletons, writes the queued messages and
     /// leaves the cluster. Asks that arrive before the other nodes have learned of the shutdown get
     /// the rest of `timeout`, which limits the sum of the two waits.
+    /// This node's own asks get at most 5 seconds of that rest.
     ///
     /// Steady calls by name or reference can keep the node busy until the shutdown stops them, so
     /// choose a finite timeout. Its last 5 seconds, or its second half if that is shorter, are
@@ -154,7 +155,7 @@ impl Inner {
         let unused = self.wait_for_replies(timeout - reserve).await;
 
         // Stop the singletons only now, because other members start them only after the leave.
-        self.end(unused + reserve).await
+        self.end(Some(unused + reserve)).await
     }
 
     /// Waits until all asks of other nodes have their replies, for at most `limit`. Returns the

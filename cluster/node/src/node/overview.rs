@@ -8,11 +8,7 @@ use std::{collections::BTreeMap, fmt::Write as _, future::ready, sync::Arc};
 use treewarden_runtime::{Action, Failure};
 
 use super::Inner;
-use crate::{
-    groups::calls::keyed::BUCKET_PREFIX,
-    membership::{MemberInfo, NodeId},
-    singleton::may_hide_singletons,
-};
+use crate::{groups::calls::keyed::BUCKET_PREFIX, membership::NodeId};
 
 /// The greatest number of listed names. One more line counts the others.
 const NAMES_MAX: usize = 50;
@@ -51,15 +47,8 @@ fn overview(node: &Inner) -> String {
     }
 
     let singletons = node.elections.holders();
-    let is_hidden =
-        |member: &MemberInfo| !member.state.is_down() && may_hide_singletons(&member.record);
-    let may_have_hidden_holder = node.agent.members().iter().any(is_hidden);
     for (name, holders) in &singletons {
-        if holders.is_empty() && may_have_hidden_holder {
-            line("singleton", name, "unknown");
-        } else {
-            line("singleton", name, &names_of(holders));
-        }
+        line("singleton", name, &names_of(holders));
     }
 
     let mut keyed: BTreeMap<String, BTreeMap<String, usize>> = BTreeMap::new();

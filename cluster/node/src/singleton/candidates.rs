@@ -1,46 +1,44 @@
 //! Which members are candidates for a singleton, and the publication of this node's candidacies.
 //!
-//! A member lists its elections in its gossip record. If the list does not fit, the member counts as
-//! a candidate for every singleton, so that no younger member starts a second instance.
+//! A member lists its elections in its gossip record. Each has reserved its room there, so the list is
+//! always complete.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use treewarden_base::task;
-use treewarden_runtime::Failure;
 
 use crate::agent::AgentHandle;
-use crate::membership::wire::{Versions, record_bytes};
-use crate::membership::{Candidacy, RECORD_BYTES_MAX, Record};
-
-/// The part of a record that no candidacy may take. It holds the epoch, and the values that a node adds
-/// while it runs, such as a short note of a cordon.
-const RESERVED_BYTES: usize = 64;
+use crate::membership::{Candidacy, Record};
 
 /// What a member's record states about one singleton.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Participation {
+pub enum Participation {
     /// The member is not a candidate, and any work that it had has stopped.
     Absent,
+    /// The member is a candidate, and has no work.
     Waiting,
+    /// The member has started the work, and has not finished stopping it.
     Running,
-    /// The member does not publish its candidacies.
-    Unknown,
 }
 
 impl Participation {
-    pub(super) fn of(record: &Record, singleton: u32) -> Self {
+    /// Reads the participation in the singleton with this [hash](Candidacy::hash).
+    #[must_use]
+    pub fn of(record: &Record, singleton: u32) -> Self {
+        // A record without a readable list must not allow a second holder. A member without a TCP
+        // address only gossips.
         let Some(candidacies) = Candidacy::all_of(record) else {
-            return if only_gossips(record) {
-                Self::Absent
-            } else {
-                Self::Unknown
+            return match record.metadata.stream_addr {
+                Some(_) => Self::Running,
+                None => Self::Absent,
             };
         };
 
-        // After the restart of a child, its old and its new election are both listed for a while.
+        // A list may have several entries for one singleton.
         let matching = candidacies.filter(|candidacy| candidacy.singleton == singleton);
         match matching.map(|candidacy| candidacy.is_running).max() {
             None => Self::Absent,
@@ -50,63 +48,28 @@ impl Participation {
     }
 }
 
-/// Returns whether a member may run singletons that its record does not list.
-pub(crate) fn may_hide_singletons(record: &Record) -> bool {
-    Candidacy::all_of(record).is_none() && !only_gossips(record)
-}
-
-/// The first record of every node has a TCP address, so a member without one only gossips.
-fn only_gossips(record: &Record) -> bool {
-    record.version == 0 && record.metadata.stream_addr.is_none()
-}
-
 /// The candidacies of this node, by the number of their election.
 #[derive(Clone, Debug)]
 pub(super) struct Candidacies {
     all: watch::Sender<BTreeMap<u64, Candidacy>>,
-    /// Whether the other members can read the candidacies from this node's record.
-    pub(super) are_visible: watch::Receiver<bool>,
     runtime: Handle,
 }
 
 impl Candidacies {
     /// Starts a task that passes each change to the agent, until all clones are dropped.
     pub(super) fn publish(agent: AgentHandle) -> Self {
-        let (all, mut changes) = watch::channel(BTreeMap::new());
-        let are_visible = agent.lists_candidacies();
-        let mut visibility = are_visible.clone();
-
+        let (all, mut changes) = watch::channel(BTreeMap::<u64, Candidacy>::new());
         task::detach(async move {
-            let mut were_hidden = false;
-            loop {
-                tokio::select! {
-                    biased;
-                    changed = changes.changed() => {
-                        if changed.is_err() {
-                            return;
-                        }
-                        let all = changes.borrow_and_update().values().copied().collect();
-                        agent.set_candidacies(all).await;
-                    }
-                    Ok(()) = visibility.changed() => {}
-                }
-
-                let count = changes.borrow().len();
-                let are_hidden = count > 0 && !*visibility.borrow();
-                if are_hidden && !were_hidden {
-                    tracing::warn!(
-                        singletons = count,
-                        "the gossip record of this node lacks its list of singletons, so it makes \
-                         way for older candidates, and younger ones start no singleton; shorten the \
-                         metadata"
-                    );
-                }
-                were_hidden = are_hidden;
+            while changes.changed().await.is_ok() {
+                // After the restart of a child, its old and its new election share one reservation.
+                let mut all = Vec::from_iter(changes.borrow_and_update().values().copied());
+                all.sort_unstable_by_key(|one| (one.singleton, !one.is_running));
+                all.dedup_by_key(|one| one.singleton);
+                agent.set_candidacies(all).await;
             }
         });
         Self {
             all,
-            are_visible,
             runtime: Handle::current(),
         }
     }
@@ -128,29 +91,8 @@ impl Candidacies {
         self.all.borrow().values().any(is_meant)
     }
 
-    /// Fails unless this node's record has room for the singleton `name`.
-    pub(super) fn check_room(&self, agent: &AgentHandle, name: &str) -> Result<(), Failure> {
-        let is_other = |one: &&Candidacy| one.singleton != Candidacy::hash(name);
-        let count = self.all.borrow().values().filter(is_other).count() + 1;
-        let record = Record {
-            version: 0,
-            addr: (std::net::Ipv6Addr::UNSPECIFIED, 0).into(),
-            metadata: agent.metadata(),
-            versions: Versions::SUPPORTED,
-            unknown: vec![0; 4 * count + RESERVED_BYTES].into(),
-        };
-        match record_bytes(&record) {
-            ..=RECORD_BYTES_MAX => Ok(()),
-            bytes => Err(Failure::msg(format!(
-                "the singleton {name:?} does not fit into the gossip record of this node, which would \
-                 take {bytes} of {RECORD_BYTES_MAX} bytes; shorten the node's metadata, or run fewer \
-                 singletons on it"
-            ))),
-        }
-    }
-
-    /// Withdraws the candidacy of an election after a delay.
-    pub(super) fn withdraw_after(&self, election: u64, delay: Duration) {
+    /// Withdraws the candidacy of an election after a delay, and keeps its `room` until then.
+    pub(super) fn withdraw_after(&self, election: u64, delay: Duration, room: Arc<()>) {
         if !self.all.borrow().contains_key(&election) {
             return;
         }
@@ -158,6 +100,7 @@ impl Candidacies {
         task::detach_on(&self.runtime, async move {
             tokio::time::sleep(delay).await;
             candidacies.set(election, None);
+            drop(room);
         });
     }
 }
@@ -184,9 +127,8 @@ mod tests {
             Participation::of(&record, Candidacy::hash("work"))
         };
 
-        assert_eq!(participation(0, Some(addr), &[]), Participation::Unknown);
-        assert_eq!(participation(1, Some(addr), &[7]), Participation::Unknown);
-        assert_eq!(participation(1, None, &[]), Participation::Unknown);
+        assert_eq!(participation(0, Some(addr), &[]), Participation::Running);
+        assert_eq!(participation(1, Some(addr), &[7]), Participation::Running);
         assert_eq!(participation(0, None, &[]), Participation::Absent);
         assert_eq!(participation(0, Some(addr), &[0, 0]), Participation::Absent);
     }

@@ -7,8 +7,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use treewarden_base::task;
+use treewarden_runtime::Failure;
 
-use super::candidates::{Candidacies, Participation, may_hide_singletons};
+use super::candidates::{Candidacies, Participation};
 use super::claim::Claim;
 use super::config::SingletonConfig;
 use super::elections::{ActiveWork, Elections, Leaves};
@@ -48,8 +49,8 @@ pub struct SingletonElection {
     name: Arc<str>,
     /// The hash of the name, by which members publish their candidacy.
     hash: u32,
-    /// Whether no other member can be a candidate, whatever its record leaves open.
-    is_sole_candidate: bool,
+    /// The reservation in this node's record. Without one, this node is no candidate.
+    room: Result<Arc<()>, Failure>,
     agent: AgentHandle,
     events: Events,
     /// Signals changes of this node's metadata, which includes its roles.
@@ -85,10 +86,18 @@ impl SingletonElection {
             Claim::new(right, reserve, (&node.cluster, name), number)
         });
 
+        let hash = Candidacy::hash(name);
+        let room = node.agent.reserve_candidacy(hash).map_err(|_| {
+            Failure::msg(format!(
+                "the singleton {name:?} does not fit into the gossip record of this node; shorten the \
+                 node's metadata, or run fewer singletons on it"
+            ))
+        });
+
         let election = Self {
             name: node.list(name),
-            hash: Candidacy::hash(name),
-            is_sole_candidate: false,
+            hash,
+            room,
             events: node.agent.subscribe(),
             metadata: node.agent.metadata_changes(),
             contact: QuorumContact::new(node.agent.clone(), &config),
@@ -123,11 +132,10 @@ impl SingletonElection {
         election
     }
 
-    /// Makes this node the only candidate, for a singleton that is named after it. The work still
-    /// needs contact with a majority. Call it before [`next`](Self::next).
+    /// Fails if this node is no candidate, because its gossip record has no room for the singleton.
     #[doc(hidden)]
-    pub fn ignore_other_candidates(&mut self) {
-        self.is_sole_candidate = true;
+    pub fn check_room(&self) -> Result<(), Failure> {
+        self.room.clone().map(drop)
     }
 
     /// Returns the name of the singleton.
@@ -181,15 +189,10 @@ impl SingletonElection {
         });
 
         if self.agent.state() == State::Alive && self.is_candidate() {
-            // An older candidate spares only a holder that it can see. Unless a lease keeps the two
-            // apart, a hidden holder takes the place in the line that the others give it.
-            let is_visible = *self.candidacies.are_visible.borrow();
-            let participation = if !self.is_running {
-                Participation::Waiting
-            } else if is_visible || self.claim.is_some() {
+            let participation = if self.is_running {
                 Participation::Running
             } else {
-                Participation::Unknown
+                Participation::Waiting
             };
             candidates.push(Candidate {
                 id: self.agent.id(),
@@ -273,7 +276,6 @@ impl SingletonElection {
                 // alive.
                 changed = self.leaves.changed() => changed.is_err(),
                 Ok(()) = self.metadata.changed() => false,
-                Ok(()) = self.candidacies.are_visible.changed() => false,
                 Ok(()) = self.has_joined.changed() => false,
                 () = self.contact.changed() => false,
                 () = sleep_until(due) => false,
@@ -470,13 +472,10 @@ impl SingletonElection {
 
     /// Returns whether this node leaves the singleton to others, although it has an election.
     fn stands_aside(&self) -> bool {
-        self.hands_over_early() || self.agent.metadata().is_cut_off()
+        self.room.is_err() || self.hands_over_early() || self.agent.metadata().is_cut_off()
     }
 
     fn participation(&self, member: &MemberInfo) -> Participation {
-        if self.is_sole_candidate {
-            return Participation::Absent;
-        }
         Participation::of(&member.record, self.hash)
     }
 
@@ -524,6 +523,9 @@ impl SingletonElection {
         if let Some(holder) = holders.first() {
             return Some(format!("the holder, {holder}, is unreachable"));
         }
+        if let Err(failure) = &self.room {
+            return Some(failure.to_string());
+        }
         if !self.has_joined() {
             return Some("this node has not joined a cluster through its seeds".to_owned());
         }
@@ -537,9 +539,6 @@ impl SingletonElection {
         if self.is_unreachable(&first) {
             return Some(format!("the oldest candidate, {first}, is unreachable"));
         }
-        if self.may_have_hidden_holder(&first) {
-            return None;
-        }
 
         let needs = match self.claim {
             Some(_) => "contact with a majority of the members and of the seeds, and the lease",
@@ -549,19 +548,6 @@ impl SingletonElection {
             "the oldest candidate is {}, which needs {needs}",
             first.name
         ))
-    }
-
-    /// Returns whether a member whose record cannot list its candidacies may run the work. Without
-    /// a lease, such a holder makes way unless it is the `first` in line.
-    fn may_have_hidden_holder(&self, first: &NodeId) -> bool {
-        let may_hold = |member: &MemberInfo| {
-            let is_eligible = member.state.is_reachable() && self.has_role(Some(member));
-            is_eligible && (member.id == *first || self.claim.is_some())
-        };
-        self.agent.look_by_age(|members| {
-            let mut hidden = members.filter(|member| may_hide_singletons(&member.record));
-            hidden.any(may_hold)
-        })
     }
 
     /// Passes the current view of the cluster to the state machine, and returns its command. For an
@@ -686,7 +672,9 @@ impl Drop for SingletonElection {
 
         // Killed work may still be ending, and a child that is restarted should keep its singleton.
         let margin = self.machine.config().margin;
-        self.candidacies.withdraw_after(self.number, margin);
+        if let Ok(room) = self.room.clone() {
+            self.candidacies.withdraw_after(self.number, margin, room);
+        }
     }
 }
 
@@ -704,10 +692,7 @@ fn has_reported_a_stop(agent: &AgentHandle, holder: &NodeId) -> bool {
     let member = agent.member(holder.name.as_str());
     member.is_some_and(|member| {
         let is_orderly = !member.state.is_down() || member.state == State::Down(DownReason::Left);
-
-        // A member whose list no longer fits into its record has reported nothing.
-        let is_hidden = !member.state.is_down() && Candidacy::all_of(&member.record).is_none();
-        member.id == *holder && is_orderly && !is_hidden
+        member.id == *holder && is_orderly
     })
 }
 

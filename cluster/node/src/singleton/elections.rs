@@ -123,11 +123,6 @@ impl Elections {
         handed_over
     }
 
-    /// Fails unless this node can publish a candidacy for the singleton `name`.
-    pub(crate) fn check_room(&self, name: &str) -> Result<(), treewarden_runtime::Failure> {
-        self.candidacies.check_room(&self.agent, name)
-    }
-
     /// Reverts one handover, because the node does not leave after all.
     pub(crate) fn resume(&self) {
         self.leaves.send_modify(Leaves::cancel_one);

@@ -24,11 +24,9 @@ impl Line {
     pub(super) fn of(mut candidates: Vec<Candidate>) -> Self {
         candidates.sort_by(|one, other| age(&one.id).cmp(&age(&other.id)));
 
-        // Of two holders, the younger stops. A holder also makes way for an older candidate that does
-        // not publish its candidacies, because that one may be running the work.
-        let decisive = |candidate: &&Candidate| candidate.participation != Participation::Waiting;
-        let holder = candidates.iter().find(decisive);
-        let holder = holder.filter(|candidate| candidate.participation == Participation::Running);
+        // Of two holders, the younger stops.
+        let is_running = |candidate: &&Candidate| candidate.participation == Participation::Running;
+        let holder = candidates.iter().find(is_running);
 
         let mut ids = candidates.iter().map(|candidate| candidate.id.clone());
         let oldest = ids.clone().next();
@@ -44,16 +42,9 @@ mod tests {
     use crate::membership::{BootUid, NodeName};
 
     #[test]
-    fn holder_stays_first_unless_an_older_one_runs_or_may_run() {
-        // Each letter is a candidate, oldest first: `w`aiting, `r`unning, or `u`nknown.
-        let cases = [
-            ("www", 0, 1),
-            ("wwr", 2, 0),
-            ("wrr", 1, 0),
-            ("wru", 1, 0),
-            ("uwr", 0, 1),
-            ("wur", 0, 1),
-        ];
+    fn holder_stays_first_unless_an_older_one_runs() {
+        // Each letter is a candidate, oldest first: `w`aiting or `r`unning.
+        let cases = [("www", 0, 1), ("wwr", 2, 0), ("wrr", 1, 0)];
         let id = |boot: u64| NodeId {
             name: NodeName::new(&format!("n{boot}")).unwrap(),
             boot: BootUid(boot),
@@ -63,8 +54,7 @@ mod tests {
                 id: id(boot),
                 participation: match letter {
                     'w' => Participation::Waiting,
-                    'r' => Participation::Running,
-                    _ => Participation::Unknown,
+                    _ => Participation::Running,
                 },
             });
             let line = Line::of(candidates.collect());

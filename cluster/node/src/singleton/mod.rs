@@ -59,7 +59,7 @@
 //!
 #![doc = include_str!("../../docs/singletons.md")]
 
-mod candidates;
+pub(crate) mod candidates;
 mod claim;
 mod config;
 mod election;
@@ -70,10 +70,9 @@ mod quorum_contact;
 mod reserve;
 mod vacancy;
 
-pub(crate) use self::candidates::may_hide_singletons;
 pub use config::SingletonConfig;
 pub use election::SingletonElection;
-pub(crate) use elections::{Elections, HandedOver};
+pub(crate) use elections::Elections;
 pub(crate) use machine::age;
 pub use machine::{SingletonCommand, Term};
 // Internal API for the simulation.

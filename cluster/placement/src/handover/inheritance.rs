@@ -109,6 +109,13 @@ impl Inheritance {
         });
     }
 
+    /// Records that the seat is not new. Only a predecessor can then vouch for a missing state.
+    pub(crate) fn note_earlier_holder(&self) {
+        if self.sources.borrow().is_empty() {
+            self.states.set_whole(false);
+        }
+    }
+
     /// Stops waiting for the predecessors that `may_run` rejects.
     pub(crate) fn retain(&self, may_run: impl Fn(&NodeId) -> bool) {
         self.change(|source| {

@@ -11,12 +11,17 @@ const DRAIN_TIME: Duration = Duration::from_secs(1);
 /// How much longer it has for its current message, its deferred replies and its tasks.
 const SET_ASIDE_TIME: Duration = Duration::from_secs(4);
 
+/// How long a singleton without an heir keeps its name while it is busy.
+const LINGER_TIME: Duration = Duration::from_secs(2);
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     /// Stop to accept the calls that an heir would have to get first.
     Close,
     /// Wait for an heir, while the actors run as usual.
     Seek,
+    /// Without an heir, keep accepting calls until the actors are idle. They may wait for their callers.
+    Linger,
     /// Without an heir, wait for the actors that have not started yet.
     Start,
     /// Let each actor stop once it has handled its accepted calls.
@@ -76,6 +81,7 @@ impl Machine {
     /// Returns the time limit of the step.
     pub(super) fn time(&self) -> Option<Duration> {
         match self.step? {
+            Step::Linger => Some(LINGER_TIME.min(self.times.shutdown)),
             Step::Start => Some(self.times.start),
             Step::Drain if self.cause == StopCause::Moved => Some(DRAIN_TIME),
             Step::Drain => Some(self.times.shutdown),
@@ -84,6 +90,13 @@ impl Machine {
             // Like a supervisor, a kill waits for code that does not yield.
             Step::Close | Step::Seek | Step::Stop | Step::Kill | Step::Deliver => None,
         }
+    }
+
+    /// Returns the time after which the step fails the calls of actors that wait for the seat. Without an
+    /// heir, their calls could end only after the step.
+    pub(super) fn time_until_closing(&self) -> Option<Duration> {
+        let is_last_drain = self.step == Some(Step::Drain) && self.cause == StopCause::ShutDown;
+        is_last_drain.then(|| DRAIN_TIME.min(self.times.shutdown / 2))
     }
 
     pub(super) fn advance(&mut self, input: Input) {
@@ -103,7 +116,8 @@ impl Machine {
             (Step::Kill, Input::Deposed) | (Step::Stop, Input::Overdue) => Some(Step::Kill),
             (_, Input::Deposed) => Some(Step::Stop),
             (Step::Close, _) => Some(Step::Seek),
-            (Step::Seek, _) if !has_heir => Some(Step::Start),
+            (Step::Seek, _) if !has_heir => Some(Step::Linger),
+            (Step::Linger, _) => Some(Step::Start),
             (Step::Seek | Step::Start, _) => Some(Step::Drain),
             (Step::Drain, Input::Overdue) if has_heir => Some(Step::SetAside),
             (Step::Drain | Step::SetAside, _) => Some(Step::Stop),
@@ -159,7 +173,7 @@ mod tests {
             for (step, cause) in path {
                 match cause {
                     StopCause::Deposed => assert!(matches!(step, Step::Stop | Step::Kill)),
-                    StopCause::Moved => assert_ne!(*step, Step::Start),
+                    StopCause::Moved => assert!(!matches!(step, Step::Linger | Step::Start)),
                     _ => assert_ne!(*step, Step::SetAside),
                 }
             }

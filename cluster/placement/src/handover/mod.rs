@@ -65,6 +65,9 @@ pub(crate) type Work<'a> = Pin<Box<dyn Future<Output = ()> + Send + 'a>>;
 
 /// A singleton or a bucket on the node that gives it up.
 pub(crate) trait Seat: Sync {
+    /// Returns the cluster-wide name under which callers find the seat.
+    fn name(&self) -> &str;
+
     /// Makes other nodes claim the seat. It resolves when none will, and is cancelled by a claim.
     fn seek(&self, is_first: bool) -> Work<'_>;
 
@@ -116,11 +119,10 @@ async fn take_steps(seat: &dyn Seat, outbox: &Outbox, times: Times) {
                 outbox.close().await;
             }
         };
-        let overdue = async {
-            match machine.time() {
-                Some(time) => sleep(time).await,
-                None => pending().await,
-            }
+        let closing = async {
+            sleep_for(machine.time_until_closing()).await;
+            let _mark = outbox.provider.node.groups().mark_closing(seat.name());
+            pending().await
         };
 
         let input = tokio::select! {
@@ -128,7 +130,8 @@ async fn take_steps(seat: &dyn Seat, outbox: &Outbox, times: Times) {
             () = seat.deposed(), if cause != StopCause::Deposed => Input::Deposed,
             () = outbox.claimed(), if step == Step::Seek => Input::Claimed,
             () = work => Input::Done,
-            () = overdue => Input::Overdue,
+            () = sleep_for(machine.time()) => Input::Overdue,
+            never = closing => never,
         };
         match input {
             Input::Claimed => outbox.accept_heir(),
@@ -137,6 +140,13 @@ async fn take_steps(seat: &dyn Seat, outbox: &Outbox, times: Times) {
             Input::Done => {}
         }
         machine.advance(input);
+    }
+}
+
+async fn sleep_for(time: Option<Duration>) {
+    match time {
+        Some(time) => sleep(time).await,
+        None => pending().await,
     }
 }
 
@@ -178,6 +188,13 @@ impl Provider {
         let labels = [("name", self.name.to_string().into())];
         let count = self.lost_states.load(Ordering::Relaxed);
         self.has_states.then(|| family.sample(labels, count as f64))
+    }
+
+    /// Lets each later holder know that a state may have been lost, even if it never meets this node.
+    pub(crate) fn mark_held(&self) {
+        if self.has_states {
+            self.node.groups().mark_held(&self.name);
+        }
     }
 
     /// Counts a tell that has been taken from its mailbox, and will not reach another one.

@@ -30,7 +30,7 @@ use crate::log_limit::log_limited;
 const BATCH_BYTES: usize = 256 * 1024;
 
 pub(crate) struct Outbox {
-    provider: Arc<Provider>,
+    pub(super) provider: Arc<Provider>,
     inheritance: Arc<Inheritance>,
     state: watch::Sender<State>,
     /// The keys that have not reached the heir. It is `None` until the seat has listed them. Each

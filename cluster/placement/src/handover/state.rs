@@ -67,12 +67,13 @@ impl<S> Start<S> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin<S> {
     /// There was no actor since the cluster has started, or the last one has stopped itself, was idle
-    /// or was recycled. If the cluster has lost its majority, a node that started after that loss
-    /// counts as the start of the cluster.
+    /// or was recycled. The cluster starts again only when none of its nodes is left, including those
+    /// that only call.
     New,
     /// The actor has moved here. A start that fails is retried with the same state.
     HandedOver(S),
-    /// A state may have been lost, because its actor or its node has failed, or it could not be moved.
+    /// A state may have been lost, because its actor or its node has failed, its node has lost its
+    /// majority, or it could not be moved.
     ///
     /// No node knows which keys a crashed host had. From then on, this is also the origin of the new
     /// keys in its buckets.

@@ -70,6 +70,7 @@ impl<M: RemoteMessage> Bucket<M> {
         order: &Order,
         term: Term,
     ) -> Result<Arc<Self>, Failure> {
+        settings.provider.mark_held();
         let is_new = order.unused & only(number) != 0;
         let inheritance = Inheritance::new(&settings.provider, number, is_new);
         let actors = Actors::new(settings, spawner, &inheritance, term);
@@ -208,6 +209,10 @@ impl<M: RemoteMessage> Bucket<M> {
 }
 
 impl<M: RemoteMessage> Seat for Bucket<M> {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
     fn seek(&self, is_first: bool) -> Work<'_> {
         Box::pin(async move {
             if is_first {
@@ -239,6 +244,8 @@ impl<M: RemoteMessage> Seat for Bucket<M> {
         Box::pin(async move {
             match step {
                 Step::Close | Step::Seek => _ = self.ingress.closed().await,
+                // The coordinator needs the name withdrawn before it can find an heir.
+                Step::Linger => {}
                 Step::Start => {
                     actors.leave(&self.outbox, cause);
                     actors.inheritance.until_complete().await;

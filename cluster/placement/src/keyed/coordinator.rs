@@ -10,7 +10,7 @@ use treewarden_base::random::{Random, fresh_seed};
 use treewarden_cluster::{
     Node,
     groups::{Change, Changes},
-    internal::BUCKET_PREFIX,
+    internal::{BUCKET_PREFIX, Participation},
     membership::{Candidacy, DownReason, MemberInfo, Metadata, NodeId, State},
     singleton::{SingletonCommand, SingletonConfig},
 };
@@ -48,6 +48,9 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
         let now = started.elapsed();
         planner.observe(now, &standings(&settings));
         if let Some(term) = &mut term {
+            if node.groups().was_held(&settings.name) {
+                planner.note_earlier_hosts();
+            }
             for (there, order) in planner.plan(now) {
                 // The choice is random, because the link of any other host may be broken too.
                 let me = node.id();
@@ -89,7 +92,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
                 }
                 None => break,
             },
-            () = next_news(node, term.as_mut(), &mut planner, started) => {}
+            () = next_news(term.as_mut(), &mut planner, started) => {}
             Some(_) = events.next() => {}
             () = timeout => {}
         }
@@ -105,7 +108,7 @@ pub(super) async fn serve(cx: TaskContext, settings: Arc<Settings>) -> Result<()
 }
 
 /// Waits for a report, or for a host to withdraw the name of a bucket. Cancel safe.
-async fn next_news(node: &Node, term: Option<&mut Term>, planner: &mut Planner, started: Instant) {
+async fn next_news(term: Option<&mut Term>, planner: &mut Planner, started: Instant) {
     let Some(term) = term else {
         return pending().await;
     };
@@ -116,8 +119,7 @@ async fn next_news(node: &Node, term: Option<&mut Term>, planner: &mut Planner, 
                 let now = started.elapsed();
                 return match outcome {
                     Outcome::Reported(report) => planner.reported(now, &there, Some(report)),
-                    Outcome::NoHost if lacks_candidacies(node, &there) => planner.reported_no_host(now, &there),
-                    Outcome::NoHost | Outcome::Unknown => planner.reported(now, &there, None),
+                    Outcome::Unknown => planner.reported(now, &there, None),
                 };
             }
             Some(change) = term.changes.next() => {
@@ -128,13 +130,6 @@ async fn next_news(node: &Node, term: Option<&mut Term>, planner: &mut Planner, 
             else => pending().await,
         }
     }
-}
-
-/// Returns whether a member publishes no candidacies, so that only its responses tell whether it has
-/// a host.
-fn lacks_candidacies(node: &Node, there: &NodeId) -> bool {
-    let member = node.member(there.name.as_str());
-    member.is_some_and(|member| member.id == *there && Candidacy::all_of(&member.record).is_none())
 }
 
 fn standings(settings: &Settings) -> BTreeMap<NodeId, Standing> {
@@ -148,12 +143,9 @@ fn standings(settings: &Settings) -> BTreeMap<NodeId, Standing> {
 
 fn standing_of(member: &MemberInfo, settings: &Settings) -> Standing {
     let singleton = Candidacy::hash(&host_singleton(&settings.name, &member.id));
-    let is_host = match Candidacy::all_of(&member.record) {
-        // A host withdraws its candidacy only after its actors have stopped.
-        Some(mut all) => all.any(|one| one.singleton == singleton),
-        // The candidacies may not fit beside the metadata, so only the member itself can tell.
-        None => member.record.metadata.stream_addr.is_some(),
-    };
+
+    // A host withdraws its candidacy only after its actors have stopped.
+    let is_host = Participation::of(&member.record, singleton) != Participation::Absent;
 
     match member.state {
         _ if !is_host => Standing::Stopped,

@@ -146,7 +146,6 @@ pub(super) async fn serve<M: RemoteMessage>(
     let mut config = settings.config.clone();
     config.role = None;
     let mut election = node.singleton_of_tree(&host_singleton(name, &node.id()), config)?;
-    election.ignore_other_candidates();
     cx.ready();
 
     tokio::select! {

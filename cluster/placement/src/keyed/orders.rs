@@ -70,7 +70,6 @@ async fn send_directly(settings: &Settings, there: &NodeId, order: Option<Order>
     let asking = host.ask(|reply| Request(order, reply));
     match asking.timeout(ORDER_TIMEOUT).await {
         Ok(report) => Outcome::Reported(report),
-        Err(RemoteAskError::NotOpened(OpenRefusal::UnknownTarget)) => Outcome::NoHost,
         Err(RemoteAskError::NotOpened(OpenRefusal::WrongVersion { .. })) => {
             log_limited!(
                 settings.provider,

@@ -97,6 +97,8 @@ pub(super) struct Planner {
     next_move_at: Duration,
     /// The buckets that no host has had, as far as this node knows.
     unused: Buckets,
+    /// Whether this term has assigned a vacant bucket.
+    has_assigned: bool,
     epoch: u64,
 }
 
@@ -108,6 +110,7 @@ impl Planner {
             hosts: BTreeMap::new(),
             next_move_at: Duration::ZERO,
             unused: Buckets::MAX,
+            has_assigned: false,
             epoch: 0,
         }
     }
@@ -151,11 +154,20 @@ impl Planner {
 
     /// Starts a term, in which each host may have any bucket until it has reported.
     pub(super) fn begin_term(&mut self) {
+        self.has_assigned = false;
         for host in self.hosts.values_mut() {
             *host = Host {
                 stopped_at: host.stopped_at,
                 ..Host::new(host.standing, Buckets::MAX)
             };
+        }
+    }
+
+    /// Records that some host has opened buckets. Unless this term has assigned them, any bucket may be
+    /// among them.
+    pub(super) fn note_earlier_hosts(&mut self) {
+        if !self.has_assigned {
+            self.unused = 0;
         }
     }
 
@@ -175,6 +187,8 @@ impl Planner {
         host.is_silent = report.is_none();
         host.poll_at = Some(now + POLL_INTERVAL_BUSY);
         let Some(report) = report.filter(|_| host.standing != Standing::Down) else {
+            // The host may have opened its buckets, and may lose them before its next report.
+            self.unused &= !host.sent.open;
             return;
         };
 
@@ -196,15 +210,6 @@ impl Planner {
             host.poll_at = Some(now + POLL_INTERVAL_IDLE);
         }
         host.report = Some(report);
-    }
-
-    /// Records that a member has no host, and so no buckets. It is still asked, because it may start
-    /// one later.
-    pub(super) fn reported_no_host(&mut self, now: Duration, node: &NodeId) {
-        self.reported(now, node, Some(Report::default()));
-        if let Some(host) = self.hosts.get_mut(node) {
-            host.poll_at = Some(now + POLL_INTERVAL_IDLE);
-        }
     }
 
     /// Assigns and moves buckets, and returns the orders to send. Call [`observe`](Self::observe)
@@ -278,6 +283,7 @@ impl Planner {
             host.assigned |= only(bucket);
             host.may_be_open |= only(bucket);
             host.may_run |= only(bucket);
+            self.has_assigned = true;
         }
     }
 

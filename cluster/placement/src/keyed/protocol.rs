@@ -49,8 +49,6 @@ impl RemoteMessage for Forward {
 #[derive(Serialize, Deserialize)]
 pub(super) enum Outcome {
     Reported(Report),
-    /// The node has responded that it runs no host.
-    NoHost,
     /// The order may have taken effect.
     Unknown,
 }

@@ -22,7 +22,7 @@ use treewarden_cluster::{
     singleton::{SingletonConfig, Term},
 };
 use treewarden_runtime::{
-    ActorRef, AddressState, Failure, Reply, StopCause, plumbing::waits::Inspected,
+    ActorRef, AddressState, Failure, Reply, StopCause, host::TaskWait, plumbing::waits::Inspected,
 };
 use treewarden_supervisor::Tree;
 
@@ -287,6 +287,10 @@ impl<M: RemoteMessage> SingletonSeat<M> {
         self.open_reception()?;
 
         let Provider { node, name, .. } = &*self.provider;
+        if node.groups().was_held(name) {
+            self.inheritance.note_earlier_holder();
+        }
+
         let known = self.inheritance.pending();
         for found in node.groups().addresses(&reception_group(name)) {
             let other = found.address.node;
@@ -314,6 +318,7 @@ impl<M: RemoteMessage> SingletonSeat<M> {
     pub(super) async fn serve(&self, actor: &ActorRef<M>) -> Result<(), Failure> {
         let reception = self.change(|state| state.reception.take());
         self.inheritance.states.set_whole(true);
+        self.provider.mark_held();
         if let Some(reception) = reception {
             reception.empty_into(Outlet::Actor(actor.clone())).await;
         }
@@ -572,6 +577,10 @@ impl<M: RemoteMessage> Leaving<'_, M> {
 }
 
 impl<M: RemoteMessage> Seat for Leaving<'_, M> {
+    fn name(&self) -> &str {
+        &self.seat.provider.name
+    }
+
     fn seek(&self, _: bool) -> Work<'_> {
         let SingletonSeat {
             provider, config, ..
@@ -596,12 +605,18 @@ impl<M: RemoteMessage> Seat for Leaving<'_, M> {
             if let Some(reception) = &self.seat.state.borrow().reception {
                 reception.set_open(false);
             }
-            if step != Step::Close {
+            if !matches!(step, Step::Close | Step::Linger) {
                 self.withdraw(cause);
             }
 
             match step {
                 Step::Close | Step::Seek | Step::Kill => {}
+                Step::Linger => {
+                    let is_running = |actor: &ActorRef<M>| actor.state() == AddressState::Running;
+                    if let Some(actor) = self.actor().filter(is_running) {
+                        actor.finished(TaskWait::For(Duration::ZERO)).await;
+                    }
+                }
                 Step::Start => drop(self.serving_actor().await),
                 Step::Drain | Step::SetAside => {
                     let Some(actor) = self.serving_actor().await else {

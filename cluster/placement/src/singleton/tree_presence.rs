@@ -15,6 +15,7 @@ use tokio::sync::oneshot;
 use treewarden_base::{sync::MutexExt, task};
 use treewarden_cluster::{
     Node,
+    internal::Participation,
     membership::{Candidacy, MemberInfo},
     singleton::SingletonConfig,
 };
@@ -85,7 +86,7 @@ impl TreePresence {
             let is_given_up = |start: &PendingStart| start.is_child_stopped.load(Ordering::Relaxed);
             let is_settled = || {
                 let has_ended = pending_start.locked().as_ref().is_none_or(is_given_up);
-                has_ended || may_run_elsewhere(&presence)
+                has_ended || runs_elsewhere(&presence)
             };
             tokio::select! {
                 biased;
@@ -97,15 +98,13 @@ impl TreePresence {
     }
 }
 
-/// Returns whether another node is the holder, and so reports its own tree. A node that does not
-/// publish its candidacies may be.
-fn may_run_elsewhere(presence: &Presence) -> bool {
+/// Returns whether another node is the holder, and so reports its own tree.
+fn runs_elsewhere(presence: &Presence) -> bool {
     let singleton = Candidacy::hash(&presence.name);
-    let may_run = |member: &MemberInfo| match Candidacy::all_of(&member.record) {
-        Some(mut all) => all.any(|one| one.singleton == singleton && one.is_running),
-        None => member.record.metadata.stream_addr.is_some(),
+    let runs = |member: &MemberInfo| {
+        Participation::of(&member.record, singleton) == Participation::Running
     };
     let members = presence.node.members();
     let mut reachable = members.iter().filter(|member| member.state.is_reachable());
-    reachable.any(may_run)
+    reachable.any(runs)
 }

@@ -13,6 +13,7 @@ use treewarden_cluster::remote::RemoteMessage;
 use treewarden_placement::keyed::Keyed;
 use treewarden_placement::singleton::Singleton;
 use treewarden_runtime::{Actor, Context, ExitReason, Failure, Mailbox, Reply, SpawnOptions};
+use treewarden_supervisor::Child;
 
 use super::cluster::{Cluster, Kind, SECOND, Stop};
 use super::program::Program;
@@ -98,6 +99,13 @@ struct Pair {
 impl Pair {
     /// Runs `x` on the first machine, and `y` on the given one.
     fn new(machine_of_y: usize) -> Self {
+        let mut pair = Self::without_spare(machine_of_y);
+        pair.declare(SPARE, "x", "y");
+        pair.declare(SPARE, "y", "x");
+        pair
+    }
+
+    fn without_spare(machine_of_y: usize) -> Self {
         let mut cluster = Cluster::new(0, 3, Duration::ZERO);
         for machine in 0..3 {
             cluster.start(machine, Kind::Plain);
@@ -110,8 +118,6 @@ impl Pair {
         };
         pair.declare(0, "x", "y");
         pair.declare(machine_of_y, "y", "x");
-        pair.declare(SPARE, "x", "y");
-        pair.declare(SPARE, "y", "x");
         pair
     }
 
@@ -479,4 +485,84 @@ fn singleton_that_is_never_idle_moves_within_two_seconds() {
         began.elapsed()
     });
     assert!(time < 2 * SECOND, "{time:?}");
+}
+
+#[test]
+fn singletons_without_heirs_can_tell_each_other() {
+    for order in ORDERS {
+        let mut pair = Pair::without_spare(1);
+        pair.send_backlog(0, "x", Call::Tell);
+        pair.send_backlog(1, "y", Call::Tell);
+
+        // The singleton that finishes first cannot get the last tell of the other.
+        let jobs = pair.stop(&[0, 1], order);
+        assert!(jobs >= 2 * JOBS - 2, "{jobs}, {order:?}");
+    }
+}
+
+#[test]
+fn singleton_without_an_heir_gets_the_progress_of_its_worker() {
+    for order in ORDERS {
+        let mut pair = Pair::without_spare(1);
+        pair.send_backlog(0, "x", Call::AskWithProgress);
+        assert_eq!(pair.stop(&[0], order), JOBS, "{order:?}");
+    }
+}
+
+/// Tells its peer for each message, and replies whether or not that succeeds.
+struct Reporter(ActorHandle<Msg>);
+
+impl Actor for Reporter {
+    type Msg = Msg;
+    type Error = Failure;
+
+    async fn handle(&mut self, message: Msg, _: &mut Context<Self>) -> Result<(), Failure> {
+        let _ = self.0.tell(Msg::Notice).await;
+        if let Msg::Ping(reply) = message {
+            reply.send(());
+        }
+        Ok(())
+    }
+}
+
+#[test]
+fn actor_without_an_heir_finishes_a_backlog_that_outlasts_its_name() {
+    for is_key in [false, true] {
+        let handle = move |program: &Program| {
+            if is_key {
+                program.node.groups().keyed("z").of(7)
+            } else {
+                program.node.groups().named("z")
+            }
+        };
+        let mut pair = Pair::without_spare(1);
+        pair.cluster.on(1, async move |program| {
+            let reporter = program.node.system().spawn(Reporter(handle(&program)));
+            program.node.groups().register("peer", &reporter).unwrap();
+        });
+
+        let jobs = pair.jobs.clone();
+        pair.cluster.on(0, async move |program| {
+            let partner = Partner {
+                myself: handle(&program),
+                peer: program.node.groups().named("peer"),
+                jobs,
+            };
+            let (node, myself) = (&program.node, partner.myself.clone());
+            let build = move || ready(Ok(partner.clone()));
+            let child: Child = if is_key {
+                Keyed::new("z", node, move |_| build()).into()
+            } else {
+                Singleton::new("z", node, move |_| build()).into()
+            };
+            program.tree.start_child(child).await.unwrap();
+
+            assert!(myself.ask(Msg::Ping).await.is_ok());
+            assert!(myself.tell(Msg::Delay).await.is_ok());
+            for _ in 0..JOBS {
+                assert!(myself.tell(Msg::Job(Call::Ask)).await.is_ok());
+            }
+        });
+        assert_eq!(pair.stop(&[0], Stop::TreeFirst), JOBS, "key: {is_key}");
+    }
 }

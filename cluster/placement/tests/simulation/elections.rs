@@ -1,9 +1,10 @@
-//! Holders whose candidacies are not published, and lease providers that panic.
+//! Candidacies that compete with the metadata for room, and lease providers that panic.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use tokio::time::timeout;
 use treewarden_base::lease::{Lease, LeaseFuture, Token};
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::singleton::{SingletonCommand, SingletonConfig, SingletonElection};
@@ -44,24 +45,37 @@ fn add_older_candidate(cluster: &mut Cluster) -> Option<usize> {
 }
 
 #[test]
-fn holder_whose_list_does_not_fit_stops_before_an_older_node_starts() {
-    // The record becomes full somewhere in this range.
-    let holders = Vec::from_iter((108..=126).map(|count| {
-        let mut cluster = younger_holder();
-        let _elections = add_elections(&mut cluster, 1, count);
-        add_older_candidate(&mut cluster).unwrap()
-    }));
-    assert_eq!([holders.first(), holders.last()], [Some(&1), Some(&0)]);
+fn elections_that_do_not_fit_hide_no_holder() {
+    let mut cluster = younger_holder();
+    let mut elections = add_elections(&mut cluster, 1, 130);
+    assert_eq!(add_older_candidate(&mut cluster), Some(1));
+
+    // The last one is no candidate, and reports that.
+    let mut last = elections.pop().unwrap();
+    let next = async move { (timeout(20 * SECOND, last.next()).await.ok(), last) };
+    let (command, _last) = cluster.on(1, |_| next);
+    assert_eq!(command, None);
+    let problems = cluster.problems(1, "singleton/129").concat();
+    assert!(
+        problems.contains("shorten the node's metadata"),
+        "{problems}"
+    );
 }
 
 #[test]
-fn older_candidate_waits_for_a_holder_whose_list_has_disappeared() {
+fn metadata_cannot_grow_into_the_room_of_a_holder() {
     let mut cluster = younger_holder();
+    cluster.on(1, Program::fill_metadata);
     assert_eq!(add_older_candidate(&mut cluster), Some(1));
+    assert_eq!(cluster.journal.terms.locked().len(), 1);
+}
 
-    let _elections = add_elections(&mut cluster, 1, 130);
+#[test]
+fn full_metadata_does_not_make_a_node_a_candidate() {
+    let mut cluster = younger_holder();
+    cluster.on(0, Program::fill_metadata);
     cluster.run_for(5 * SECOND);
-    assert_eq!(cluster.holder(), Some(0));
+    assert_eq!(cluster.holder(), Some(1));
 }
 
 #[test]
@@ -119,21 +133,6 @@ fn lease_is_requested_again_after_its_provider_has_panicked() {
         program.node.singleton("work", options).next().await
     });
     assert!(matches!(command, Some(SingletonCommand::Begin(_))));
-}
-
-#[test]
-fn holder_whose_list_does_not_fit_is_not_reported_as_missing() {
-    let mut cluster = Cluster::new(1, 3, Duration::ZERO);
-    cluster.start(0, Kind::Plain);
-    cluster.run_for(SECOND);
-    cluster.start(1, Kind::Candidate);
-    cluster.run_until("the first term", |cluster| cluster.holder() == Some(1));
-    let _elections = add_elections(&mut cluster, 1, 130);
-
-    cluster.start(2, Kind::Candidate);
-    cluster.run_for(20 * SECOND);
-    assert_eq!(cluster.holder(), Some(1));
-    assert_eq!(cluster.problems(2, "singleton/leader"), [""; 0]);
 }
 
 #[test]

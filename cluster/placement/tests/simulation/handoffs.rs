@@ -173,6 +173,97 @@ fn state_is_lost_with_its_node() {
 }
 
 #[test]
+fn state_is_lost_if_only_a_caller_outlives_all_hosts() {
+    for key in [KEY, SINGLETON] {
+        let mut tallies = Tallies::with_three_hosts();
+        tallies.read(CLIENT, key);
+        tallies.cluster.stop_together(&[0, 1, 2], Stop::TreeFirst);
+        tallies.start_all(0..3);
+        tallies.read(CLIENT, key);
+
+        assert_eq!(tallies.origins(key).last(), Some(&Origin::Lost), "{key}");
+    }
+}
+
+#[test]
+fn state_is_lost_for_a_host_that_starts_after_the_crash_of_the_only_one() {
+    for key in [KEY, SINGLETON] {
+        let mut tallies = Tallies::new(0, 4);
+        tallies.start_all([0]);
+        (1..4).for_each(|machine| tallies.cluster.start(machine, Kind::Plain));
+        tallies.cluster.run_for(5 * SECOND);
+        tallies.read(CLIENT, key);
+
+        tallies.cluster.kill(0);
+        tallies.cluster.run_for(25 * SECOND);
+        tallies.start_all([0]);
+        tallies.read(CLIENT, key);
+        assert_eq!(tallies.origins(key), [Origin::New, Origin::Lost], "{key}");
+    }
+}
+
+#[test]
+fn state_is_lost_after_all_hosts_have_lost_their_majority() {
+    let mut tallies = Tallies::with_three_hosts();
+    tallies.read(CLIENT, KEY);
+
+    // The coordinator's child stops in that time, so the next coordinator has assigned no bucket yet.
+    tallies.cluster.partition(&[0, 1]);
+    tallies.cluster.run_until("the key is deposed", {
+        let journal = tallies.journal.clone();
+        move |_| journal.locked().lives[KEY][0].cause.is_some()
+    });
+    tallies.cluster.run_for(SECOND);
+    tallies.cluster.on(0, async |program| {
+        program.tree.terminate_child(KEYED).await.unwrap();
+        program.tree.restart_child(KEYED).await.unwrap();
+    });
+    tallies.cluster.partition(&[]);
+    tallies.cluster.run_for(25 * SECOND);
+
+    tallies.read(CLIENT, KEY);
+    assert_eq!(tallies.origins(KEY), [Origin::New, Origin::Lost]);
+}
+
+#[test]
+fn state_is_new_in_a_cluster_that_adds_its_first_host() {
+    let mut tallies = Tallies::new(0, 3);
+    (1..3).for_each(|machine| tallies.cluster.start(machine, Kind::Candidate));
+    tallies.cluster.run_for(10 * SECOND);
+    tallies.start_all([0]);
+    for key in [KEY, SINGLETON] {
+        tallies.read(1, key);
+        assert_eq!(tallies.origins(key), [Origin::New], "{key}");
+    }
+}
+
+#[test]
+fn ask_of_a_task_on_a_stopping_node_is_answered() {
+    for order in [Stop::TreeFirst, Stop::NodeFirst, Stop::System] {
+        for (key, is_on_holder) in [(KEY, false), (KEY, true), (SINGLETON, true)] {
+            let mut tallies = Tallies::with_three_hosts();
+            let (holder, _) = tallies.read(CLIENT, key);
+            let asker = if is_on_holder { holder } else { CLIENT };
+
+            // The ask outlasts the time for which a moving actor handles its mailbox.
+            tallies.add(key, 15, Work::Sleep(SECOND / 5));
+            tallies.cluster.run_for(SECOND / 10);
+            let tally = tallies.caller(asker).of(key);
+            let asking = async move { tally.ask(Msg::Read).await };
+            let mut asking = tallies.cluster.spawn(asker, asking);
+            tallies.cluster.run_for(SECOND / 10);
+            tallies.cluster.stop(asker, order);
+
+            let count = asking
+                .try_recv()
+                .unwrap()
+                .map(|(_, counts)| counts["client"]);
+            assert_eq!(count, Ok(15), "{order:?}, {key}, {is_on_holder}");
+        }
+    }
+}
+
+#[test]
 fn singleton_passes_its_state_and_tells_past_an_heir_that_cannot_start() {
     let mut tallies = Tallies::with_three_hosts();
     let never = ((1, SINGLETON.to_owned()), u32::MAX);

@@ -4,9 +4,13 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 use treewarden_cluster::ActorHandle;
-use treewarden_cluster::remote::{Lane, LinkCount, RemoteRef, RemoteTellError};
+use treewarden_cluster::remote::{
+    Lane, LinkCount, RemoteAskError, RemoteMessage, RemoteRef, RemoteTellError,
+};
+use treewarden_runtime::{Actor, Context, Failure, Reply};
 
 use super::cluster::{Cluster, Kind, SECOND, Stop, past_deadline};
 use super::program::{Job, Program, WORKERS, Worker};
@@ -259,6 +263,89 @@ fn stop_waits_for_tells_after_a_reset_of_other_connections() {
         cluster.join(stopping);
         cluster.until_counted(BACKLOG);
     }
+}
+
+/// Is answered after this time.
+#[derive(Serialize, Deserialize)]
+struct Wait(Duration, Reply<()>);
+
+impl RemoteMessage for Wait {
+    const NAME: &'static str = "test/wait";
+    const VERSION: u32 = 1;
+}
+
+struct Waiter;
+
+impl Actor for Waiter {
+    type Msg = Wait;
+    type Error = Failure;
+
+    async fn handle(&mut self, wait: Wait, cx: &mut Context<Self>) -> Result<(), Failure> {
+        match wait {
+            Wait(Duration::ZERO, reply) => reply.send(()),
+            Wait(time, reply) => drop(cx.send_after(time, Wait(Duration::ZERO, reply))),
+        }
+        Ok(())
+    }
+}
+
+/// Exposes a [`Waiter`] on `host`, and returns the reference of `caller` to it.
+fn waiter(cluster: &mut Cluster, caller: usize, host: usize) -> RemoteRef<Wait> {
+    let host = cluster.on(host, async |Program { node, .. }| {
+        node.expose("waiter", &node.system().spawn(Waiter)).unwrap();
+        node.id()
+    });
+    cluster.program(caller).node.remote(&host, "waiter")
+}
+
+#[test]
+fn node_that_leaves_finishes_the_asks_in_both_directions() {
+    for exit in [Exit::Shutdown, Exit::Leave] {
+        for (caller, host) in [(0, 1), (1, 0)] {
+            let mut cluster = two_idle_nodes();
+            let waiter = waiter(&mut cluster, caller, host);
+            let asking = async move { waiter.ask(|reply| Wait(4 * SECOND, reply)).await };
+            let asking = cluster.spawn(caller, asking);
+            cluster.run_for(SECOND / 10);
+
+            cluster.on(0, |program| exit.run(program));
+            assert_eq!(cluster.join(asking), Ok(()), "{exit:?}, from {caller}");
+        }
+    }
+}
+
+#[test]
+fn node_that_leaves_answers_or_returns_each_of_its_steady_asks() {
+    for exit in [Exit::Shutdown, Exit::Leave, Exit::Retire] {
+        let mut cluster = two_idle_nodes();
+        let waiter = waiter(&mut cluster, 0, 1);
+        let asking = cluster.spawn(0, async move {
+            loop {
+                if let Err(error) = waiter.ask(|reply| Wait(SECOND / 2, reply)).await {
+                    return error;
+                }
+            }
+        });
+        cluster.run_for(SECOND / 10);
+
+        cluster.on(0, |program| exit.run(program));
+        assert_eq!(cluster.join(asking), RemoteAskError::ShutDown, "{exit:?}");
+    }
+}
+
+#[test]
+fn ask_without_a_reply_delays_a_shutdown_only_by_its_limit() {
+    let mut cluster = two_idle_nodes();
+    for (caller, host) in [(0, 1), (1, 0)] {
+        let waiter = waiter(&mut cluster, caller, host);
+        let asking = async move { waiter.ask(|reply| Wait(600 * SECOND, reply)).await };
+        drop(cluster.spawn(caller, asking));
+    }
+    cluster.run_for(SECOND / 10);
+
+    let began_at = cluster.now;
+    cluster.stop(0, Stop::TreeFirst);
+    assert!(cluster.now - began_at < 10 * SECOND);
 }
 
 #[test]

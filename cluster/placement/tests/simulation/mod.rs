@@ -8,7 +8,7 @@
 //! | `calls` | Calls through the handle of a `Singleton` while it moves |
 //! | `cycles`, `receptions` | Handovers of singletons that wait for their own callers |
 //! | `floods` | Actors that wait for a sender on another node, which fills their mailboxes |
-//! | `elections` | Holders whose candidacies are not published, and lease providers that panic |
+//! | `elections` | Candidacies that compete with the metadata for room, and lease providers that panic |
 //! | `keyed` | The actors of a `Keyed`: their lives, their moves, and calls between them |
 //! | `handoffs`, `tallies` | The state and the unhandled tells of an actor that moves; the actor for that |
 //! | `topics`, `directory` | Topics across nodes; snapshots and watches of names and groups |

@@ -194,6 +194,17 @@ impl Program {
         self.tree.start_child(child.backoff(backoff)).await.unwrap();
     }
 
+    /// Makes the metadata as large as the node permits.
+    pub(super) async fn fill_metadata(self) {
+        let agent = self.node.agent();
+        let zone = agent.change_metadata(|metadata| metadata.zone = "z".repeat(255));
+        zone.await.unwrap();
+        let mut note = "n".repeat(255);
+        while self.node.cordon(&note).await.is_err() {
+            note.pop();
+        }
+    }
+
     /// Calls the singleton by its name. Returns `None` if the name is not found.
     pub(super) async fn call_singleton(self) -> Option<Result<usize, RemoteAskError>> {
         let address = self.node.groups().whereis(LEADER)?.address;

@@ -57,11 +57,15 @@ impl<T: DatagramTransport> Driver<T> {
         let now = self.clock.now();
         match command {
             Command::SetMetadata(metadata, turn, answer) => {
-                let outcome = self.machine.set_metadata(now, metadata);
+                // The lock keeps a singleton from reserving room between the check and the change.
+                let mut view = lock(&self.view);
+                let outcome = match view.check_metadata(&metadata) {
+                    Ok(()) => self.machine.set_metadata(now, metadata),
+                    Err(error) => Err(error.into()),
+                };
 
                 // The view is updated before the turn ends, because
                 // `AgentHandle::change_metadata` bases the next change on it.
-                let mut view = lock(&self.view);
                 view.my_metadata = self.machine.record().metadata.clone();
                 view.my_metadata_changed.send_replace(());
                 drop(view);

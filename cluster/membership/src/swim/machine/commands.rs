@@ -16,7 +16,7 @@ use crate::swim::notice::NoticeError;
 use crate::swim::seed_list::Resolved;
 use crate::swim::table::Group;
 use crate::swim::timers::Timer;
-use crate::swim::wire::{bytes_of_omission, epoch_of, record_bytes, trailing_bytes};
+use crate::swim::wire::{epoch_of, record_bytes, trailing_bytes};
 
 /// The reason why a command was rejected. The state is unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -242,14 +242,17 @@ impl Machine {
     }
 
     /// States in the first record that this member runs no singleton. Call it before the join.
-    pub(crate) fn start_without_candidacies(&mut self) {
+    pub(crate) fn start_without_candidacies(&mut self) -> Result<(), CommandError> {
+        Candidacy::check_room(self.record.addr, &self.record.metadata, 0, 0)?;
         self.candidacies = Some(Vec::new());
         let mut record = Record::clone(&self.record);
         self.append_singletons(&mut record);
         self.record = Arc::new(record);
+        Ok(())
     }
 
-    /// Publishes this member's candidacies. A member that is down publishes them when it rejoins.
+    /// Publishes this member's candidacies, for which the caller has checked the room. A member that is
+    /// down publishes them when it rejoins.
     pub(crate) fn set_candidacies(&mut self, now: Duration, candidacies: Vec<Candidacy>) {
         self.observe(now);
         self.candidacies = Some(candidacies);
@@ -283,24 +286,19 @@ impl Machine {
         }
     }
 
-    /// Sets a record's trailing bytes to the epoch and the candidacies, as far as they fit.
+    /// Sets a record's trailing bytes to the epoch and the candidacies. Only a member that publishes no
+    /// candidacies can lack the room.
     fn append_singletons(&self, record: &mut Record) {
-        let epoch = self.epoch_seen;
-        let longest_first = [
-            trailing_bytes(epoch, self.candidacies.as_deref()),
-            bytes_of_omission(epoch),
-            trailing_bytes(epoch, None),
-        ];
-        for trailing in longest_first {
-            record.unknown = trailing;
-            if record_bytes(record) <= RECORD_BYTES_MAX {
-                return;
-            }
+        record.unknown = trailing_bytes(self.epoch_seen, self.candidacies.as_deref());
+        if record_bytes(record) > RECORD_BYTES_MAX {
+            record.unknown = [].into();
         }
-        record.unknown = [].into();
     }
 
     fn replace_record(&mut self, metadata: Metadata) -> Result<(), MetadataError> {
+        if let Some(candidacies) = &self.candidacies {
+            Candidacy::check_room(self.record.addr, &metadata, candidacies.len(), 0)?;
+        }
         let mut record = Record {
             version: self.record.version + 1,
             metadata,
@@ -512,7 +510,7 @@ mod tests {
     }
 
     #[test]
-    fn candidacies_follow_the_epoch_and_are_omitted_if_too_many() {
+    fn candidacies_follow_the_epoch_and_keep_their_room() {
         let published = |machine: &Machine| Candidacy::all_of(machine.record()).map(Vec::from_iter);
         let candidacy = Candidacy {
             singleton: Candidacy::hash("a"),
@@ -526,9 +524,13 @@ mod tests {
         assert_eq!(*machine.record().unknown, [7, 4, 0x2d, 0x29, 0x0c, 0xe4, 1]);
         assert_eq!(published(&machine), Some(vec![candidacy]));
 
-        machine.set_candidacies(Duration::ZERO, vec![candidacy; 128]);
-        assert_eq!(*machine.record().unknown, [7, 1]);
-        assert_eq!(published(&machine), None);
+        machine.set_candidacies(Duration::ZERO, vec![candidacy; 100]);
+        let metadata = Metadata {
+            zone: "z".repeat(100),
+            ..Metadata::default()
+        };
+        assert!(machine.set_metadata(Duration::ZERO, metadata).is_err());
+        assert_eq!(published(&machine), Some(vec![candidacy; 100]));
     }
 
     #[test]

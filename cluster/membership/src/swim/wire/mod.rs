@@ -22,8 +22,7 @@
 //! A member sends version 1 to an address whose versions it does not know, such as a seed. A record
 //! without a version range stands for version 1 alone.
 //!
-//! The epoch is the greatest singleton epoch that the record's member knows. If the candidacies do
-//! not fit, the record ends with a length of 1 in their place.
+//! The epoch is the greatest singleton epoch that the record's member knows.
 //!
 //! Integers are little-endian, and varints are LEB128 of at most 10 bytes. Trailing bytes of
 //! updates and records are preserved and forwarded, so that the fields of a newer version survive a
@@ -44,7 +43,7 @@ pub use packet::{Body, Header, Packet, PacketWriter, Phase};
 pub use primitives::PacketError;
 pub(crate) use standing::Standing;
 pub use update::record_bytes;
-pub(crate) use update::{bytes_of_omission, candidacies_of, epoch_of, trailing_bytes};
+pub(crate) use update::{candidacies_of, epoch_of, trailing_bytes};
 pub use versions::Versions;
 
 /// The oldest version this build reads and writes.

@@ -29,10 +29,6 @@ const RECORD_HAS_STREAM_ADDR: u8 = 1;
 /// leaves a singleton with a younger holder. A peer may step down for a candidate that omits it.
 const SPARES_HOLDERS: u8 = 1;
 
-/// Takes the place of candidacies that do not fit. It is the length of a list whose bytes are
-/// missing, so a reader finds no list.
-const OMITTED: u8 = 1;
-
 /// Returns the encoded size of a record in bytes.
 pub fn record_bytes(record: &Record) -> usize {
     let mut out = Vec::with_capacity(RECORD_BYTES_MAX);
@@ -60,14 +56,6 @@ pub(crate) fn candidacies_of(record: &Record) -> Option<impl Iterator<Item = Can
             is_running: word & 1 == 1,
         })
     }))
-}
-
-/// Encodes an epoch and [`OMITTED`] as the trailing bytes of a record.
-pub(crate) fn bytes_of_omission(epoch: u64) -> Box<[u8]> {
-    let mut bytes = Vec::new();
-    put_varint(&mut bytes, epoch);
-    bytes.push(OMITTED);
-    bytes.into()
 }
 
 /// Encodes an epoch and candidacies as the trailing bytes of a record.

@@ -23,6 +23,7 @@ use treewarden_base::duration::capped;
 use treewarden_base::{sync::MutexExt, task};
 use treewarden_runtime::{
     AskError, MessageContext, TellError,
+    plumbing::guest,
     plumbing::routing::{AskTerms, hash_of},
     wire,
 };
@@ -170,7 +171,7 @@ pub(super) enum Call {
 #[derive(Clone, Copy)]
 enum NoHolder {
     TimedOut,
-    /// This node stops, and no other one can become the holder.
+    /// No node can become the holder, and this node stops or the last holder may wait for the caller.
     Deserted,
     TooManyCalls,
     /// The next holder starts only after the caller has stopped.
@@ -328,6 +329,9 @@ impl<M: RemoteMessage> Named<M> {
         note_deadline: fn(&mut M, Instant),
         mut note_holder: impl FnMut(&ClusterRef<M>),
     ) -> Result<T, RemoteAskError> {
+        // A leave waits for this ask, unless that wait has already begun.
+        let _pending = self.groups.directory.asks_by_name.try_read();
+
         // This deadline limits only the waits for a holder. The reply is awaited under `terms`,
         // which may have no deadline.
         let own_deadline = deadline_of(&terms);
@@ -436,8 +440,17 @@ impl<M: RemoteMessage> Named<M> {
             return Err(NoHolder::TooManyCalls);
         };
 
+        let is_actor = guest::current() != 0;
+        let waiting = async {
+            tokio::select! {
+                biased;
+                found = self.await_search(call) => found,
+                () = self.groups.until_closing(&self.name), if is_actor => Err(NoHolder::Deserted),
+            }
+        };
+
         // The box keeps the future of a call that need not wait small.
-        let found = Box::pin(timeout_at(deadline, self.await_search(call))).await;
+        let found = Box::pin(timeout_at(deadline, waiting)).await;
         found.unwrap_or(Err(NoHolder::TimedOut))
     }
 

@@ -316,7 +316,7 @@ fn keys_leave_a_node_without_links_and_return_after_the_repair() {
 }
 
 #[test]
-fn node_whose_candidacies_do_not_fit_keeps_its_keys() {
+fn node_whose_metadata_is_full_keeps_its_keys() {
     let mut game = Game::new(3);
     for machine in 0..2 {
         game.start(machine);
@@ -328,15 +328,7 @@ fn node_whose_candidacies_do_not_fit_keeps_its_keys() {
 
     // The last machine is no host, and must not keep a new coordinator from assigning buckets.
     for machine in [1, 2] {
-        game.cluster.on(machine, async |program| {
-            let agent = program.node.agent();
-            let zone = agent.change_metadata(|metadata| metadata.zone = "z".repeat(255));
-            zone.await.unwrap();
-            let mut note = "n".repeat(255);
-            while program.node.cordon(&note).await.is_err() {
-                note.pop();
-            }
-        });
+        game.cluster.on(machine, |program| program.fill_metadata());
     }
     game.cluster.run_for(5 * SECOND);
     assert_eq!(game.locate_all(2, 100), before);

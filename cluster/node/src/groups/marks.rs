@@ -1,0 +1,95 @@
+//! Facts about a singleton or a bucket that a node states to all others, as its membership in a
+//! reserved group.
+//!
+//! | Group | Fact | Lasts |
+//! |---|---|---|
+//! | `~held/HASH` | The singleton or keyed set has had a state | While any node runs, because each node repeats it |
+//! | `~closing/HASH` | The name's last holder finishes its calls, and has no heir | Until that has ended |
+
+use std::future::pending;
+
+use treewarden_runtime::plumbing::routing::hash_of;
+
+use super::{
+    change::Change, drain::WHOLE_NODE, handle::ClusterGroups, replica::Replica, watch::Subject,
+};
+
+const HELD_PREFIX: &str = "~held/";
+const CLOSING_PREFIX: &str = "~closing/";
+
+fn group_of(prefix: &str, name: &str) -> String {
+    format!("{prefix}{:x}", hash_of(name))
+}
+
+pub(super) fn is_mark(group: &str) -> bool {
+    group.starts_with(HELD_PREFIX) || group.starts_with(CLOSING_PREFIX)
+}
+
+/// Repeats a mark that must outlive the node that has set it.
+pub(super) fn adopt(replica: &mut Replica, change: &Change) {
+    if let Change::Joined { group, .. } = change
+        && group.starts_with(HELD_PREFIX)
+    {
+        // If this node's directory is full, the other nodes still have the mark.
+        let _ = replica.join(group, WHOLE_NODE);
+    }
+}
+
+/// Withdraws the mark of [`ClusterGroups::mark_closing`] when it is dropped.
+struct Closing(ClusterGroups, String);
+
+impl Drop for Closing {
+    fn drop(&mut self) {
+        let Self(ClusterGroups { directory }, group) = self;
+        directory.change(|state| state.replica.leave(group, WHOLE_NODE));
+    }
+}
+
+impl ClusterGroups {
+    fn mark(&self, group: &str) {
+        let directory = &self.directory;
+        if let Err(error) = directory.change(|state| state.replica.join(group, WHOLE_NODE)) {
+            tracing::warn!(%error, group, "failed to announce the state of a singleton or of keys");
+        }
+    }
+
+    /// Records in the whole cluster that the singleton or keyed set `name` has had a state.
+    #[doc(hidden)]
+    pub fn mark_held(&self, name: &str) {
+        self.mark(&group_of(HELD_PREFIX, name));
+    }
+
+    /// Returns whether any node has [marked](Self::mark_held) `name` since the cluster has started.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn was_held(&self, name: &str) -> bool {
+        let group = group_of(HELD_PREFIX, name);
+        let has_mark = |replica: &Replica| replica.is_in_group(&group, replica.id(), WHOLE_NODE);
+        self.directory.with(|state| has_mark(&state.replica))
+    }
+
+    /// Makes the calls of actors to `name` fail instead of waiting for a holder, until the result is
+    /// dropped. The last holder may be waiting for one of those actors.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn mark_closing(&self, name: &str) -> impl Send + use<> {
+        let group = group_of(CLOSING_PREFIX, name);
+        self.mark(&group);
+        Closing(self.clone(), group)
+    }
+
+    /// Resolves when `name` has no holder, and is [marked](Self::mark_closing) as closing.
+    pub(super) async fn until_closing(&self, name: &str) {
+        let group = group_of(CLOSING_PREFIX, name);
+        let mut watch = self.directory.watches.watch(Subject::Group(group.clone()));
+        loop {
+            let is_marked = self.addresses(&group).iter().any(|it| it.is_reachable);
+            if is_marked && self.whereis(name).is_none() {
+                return;
+            }
+            if watch.changed().await.is_none() {
+                return pending().await;
+            }
+        }
+    }
+}
