@@ -127,11 +127,9 @@ impl Roster {
             address.node == *replica.id() && actor.is_some_and(|actor| (actor.has_ended)())
         };
 
-        let addresses = replica.group(group).into_iter().map(|found| found.address);
-        addresses
-            .filter(|address| !has_ended(address))
-            .filter_map(|address| record(replica, group, &address))
-            .collect()
+        let mut records = all_records(replica, group);
+        records.retain(|record| !has_ended(&record.address));
+        records
     }
 
     pub(super) fn watch(
@@ -140,7 +138,9 @@ impl Roster {
         group: &Arc<str>,
     ) -> (Arc<Mutex<Feed>>, Reader) {
         let feed = self.feeds.get(group).cloned().unwrap_or_else(|| {
-            let feed = Feed::new(self.records(replica, group), self.is_closed);
+            // A feed follows the entries alone. An actor that has ended may be started again before
+            // its entries are removed, and no change would then report it.
+            let feed = Feed::new(all_records(replica, group), self.is_closed);
             Arc::new(Mutex::new(feed))
         });
         self.feeds.insert(group.clone(), feed.clone());
@@ -203,6 +203,13 @@ impl Actor {
             replica.leave(&group, &entry);
         }
     }
+}
+
+fn all_records(replica: &Replica, group: &str) -> Vec<Arc<Record>> {
+    let found = replica.group(group).into_iter();
+    found
+        .filter_map(|found| record(replica, group, &found.address))
+        .collect()
 }
 
 /// Returns the member at this address, unless it has left or its node is not reachable.

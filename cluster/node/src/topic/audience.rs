@@ -138,11 +138,15 @@ impl Audience {
     ) -> Result<bool, Unsent> {
         let abandoned = Abandoned(self, topic);
         let body = body?;
-        if let Some(window) = self.full_window(topic) {
+
+        // Other publishers may fill the next window before this one continues.
+        while let Some(window) = self.full_window(topic) {
             tokio::select! {
                 biased;
                 () = self.until_unreachable() => return Err(RemoteTellError::Disconnected(())),
-                () = Box::pin(self.pass_window(topic, window)) => {}
+                has_passed = Box::pin(self.pass_window(topic, window)) => if !has_passed {
+                    break;
+                },
             }
         }
         std::mem::forget(abandoned);
@@ -212,7 +216,8 @@ impl Audience {
     }
 
     /// Waits until the subscribers have the messages that were sent so far, and opens the next window.
-    async fn pass_window(&self, topic: &str, window: u16) {
+    /// Returns `false` if the link has failed.
+    async fn pass_window(&self, topic: &str, window: u16) -> bool {
         let find_relay = |reply| Delivery::FindRelay {
             topic: topic.to_owned(),
             reply,
@@ -222,7 +227,7 @@ impl Audience {
         // link, the tell that follows reports the cause.
         let asking = self.inbox.ask(find_relay).context(MessageContext::new());
         let (Ok(relay), Some(links)) = (asking.run().await, self.inbox.links()) else {
-            return;
+            return false;
         };
 
         // The relay is an actor, so the search for deadlocks follows this ask to the subscribers. The
@@ -239,6 +244,7 @@ impl Audience {
             wanted.weight = 0;
             wanted.window = window.wrapping_add(1);
         }
+        true
     }
 
     /// Waits as long as a full link may delay a publisher, and returns the error.

@@ -54,7 +54,13 @@ impl Hub {
     /// Only the wait for other nodes is limited here, and the shutdown timeout limits the rest.
     async fn complete_drains(self: Arc<Self>, batch: Arc<Batch>) {
         let began = Instant::now();
-        let turn = self.drains.turn.lock().await;
+
+        // The previous batch may wait for as long as its actors are busy.
+        let turn = tokio::select! {
+            biased;
+            turn = self.drains.turn.lock() => Some(turn),
+            () = until_overdue(began, || false) => None,
+        };
         *self.drains.open.locked() = Weak::new();
         let actors = std::mem::take(&mut *batch.locked());
 

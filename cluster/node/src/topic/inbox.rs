@@ -157,7 +157,7 @@ impl Endpoint<Delivery> for Inbox {
                 hub.with_sessions(|sessions| sessions.receive(at, 0));
                 reply.send(());
             }
-            Delivery::FindRelay { topic, reply } => _ = reply.send(hub.expose_relay(&topic)),
+            Delivery::FindRelay { topic, reply } => reply.send(hub.expose_relay(&topic)),
         }
         Offered::Taken
     }

@@ -23,6 +23,8 @@ pub(super) type Job = Pin<Box<dyn Future<Output = ()> + Send>>;
 pub(super) struct Backlog {
     relay: ActorRef<Relayed>,
     weight: u64,
+    /// Whether the last job is a notice that has not begun, and so covers a further gap.
+    ends_with_notice: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -46,7 +48,7 @@ impl Actor for Relay {
 
     async fn handle(&mut self, next: Relayed, _: &mut Context<Self>) -> Result<(), Infallible> {
         match next {
-            Relayed::Marker(confirmed) => _ = confirmed.send(()),
+            Relayed::Marker(confirmed) => confirmed.send(()),
             Relayed::Job(job, mut share) => {
                 job.await;
                 share.is_done = true;
@@ -105,6 +107,11 @@ impl Subscribed {
 impl Hub {
     /// Queues a job for a message of this size, and starts a relay if the topic has none.
     pub(super) fn add_to_backlog(self: &Arc<Self>, topic: &str, bytes: usize, job: Job) {
+        let is_notice = false;
+        self.append(topic, bytes, job, is_notice);
+    }
+
+    fn append(self: &Arc<Self>, topic: &str, bytes: usize, job: Job, is_notice: bool) {
         let topic = Arc::<str>::from(topic);
         let weight = u64::from(self.limits.weight_of(bytes));
         let mut subscribed = self.subscribed.locked();
@@ -112,8 +119,10 @@ impl Hub {
         let backlog = backlog.or_insert_with(|| Backlog {
             relay: self.spawn_relay(&topic),
             weight: 0,
+            ends_with_notice: false,
         });
         backlog.weight += weight;
+        backlog.ends_with_notice = is_notice;
         let relay = backlog.relay.clone();
         drop(subscribed);
 
@@ -158,9 +167,28 @@ impl Hub {
 
     /// Sends a notice to the subscribers of a topic. It must not overtake the messages before the gap.
     pub(super) fn resync(self: &Arc<Self>, topic: &str) {
-        let inlet = self.subscribed.locked().topics.get(topic).cloned();
-        if let Some(inlet) = inlet {
-            self.after_backlog(topic, move || inlet.resync());
+        let subscribed = self.subscribed.locked();
+        let Some(inlet) = subscribed.topics.get(topic).cloned() else {
+            return;
+        };
+        let ends_with_notice = subscribed.backlogs.get(topic).map(|it| it.ends_with_notice);
+        drop(subscribed);
+
+        // One notice for each cancelled publish would fill the backlog, which delays all topics.
+        match ends_with_notice {
+            None => inlet.resync(),
+            Some(true) => {}
+            Some(false) => {
+                let (hub, name) = (self.clone(), topic.to_owned());
+                let notice = async move {
+                    if let Some(backlog) = hub.subscribed.locked().backlogs.get_mut(&*name) {
+                        backlog.ends_with_notice = false;
+                    }
+                    inlet.resync();
+                };
+                let is_notice = true;
+                self.append(topic, 0, Box::pin(notice), is_notice);
+            }
         }
     }
 

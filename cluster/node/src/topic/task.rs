@@ -53,6 +53,9 @@ impl Hub {
                     () = hub.follow_members(events) => {}
                     () = hub.report_gaps() => {}
                 }
+
+                // Subscribers can outlive the node, and get no message of other nodes from now on.
+                hub.resync_all().await;
             });
         });
     }
@@ -117,19 +120,19 @@ impl Hub {
     async fn report_gaps(self: &Arc<Self>) {
         loop {
             self.gap_found.notified().await;
-            let topics = {
-                let mut subscribed = self.subscribed.locked();
-                if !std::mem::take(&mut subscribed.sessions.has_gap) {
-                    continue;
-                }
-                Vec::from_iter(subscribed.topics.keys().cloned())
-            };
-
-            for topic in topics {
-                self.resync(&topic);
-                consume_budget().await;
+            let has_gap = std::mem::take(&mut self.subscribed.locked().sessions.has_gap);
+            if has_gap {
+                self.resync_all().await;
+                sleep(NOTICE_INTERVAL).await;
             }
-            sleep(NOTICE_INTERVAL).await;
+        }
+    }
+
+    async fn resync_all(self: &Arc<Self>) {
+        let topics = Vec::from_iter(self.subscribed.locked().topics.keys().cloned());
+        for topic in topics {
+            self.resync(&topic);
+            consume_budget().await;
         }
     }
 

@@ -349,3 +349,71 @@ fn graceful_stop_of_a_publisher_loses_nothing() {
     cluster.run_for(5 * SECOND);
     assert_eq!(reader.take()[..50], numbers(0..50));
 }
+
+/// Checks that the topic `news` passes 1,000 messages promptly.
+fn assert_news_flows(cluster: &mut Cluster, reader: &Reader) {
+    let node = cluster.program(0).node.clone();
+    drop(cluster.spawn(0, async move {
+        for number in 0..1000_u32 {
+            node.topic("news").unwrap().publish(number).await;
+        }
+    }));
+    cluster.run_for(2 * SECOND);
+
+    // A publish that is cancelled on a full link causes a notice in all topics.
+    let mut seen = reader.take();
+    seen.retain(|seen| *seen != Notice);
+    assert_eq!(seen.len(), 1000);
+}
+
+#[test]
+fn many_cancelled_publishes_do_not_delay_another_topic() {
+    let mut cluster = start(2);
+    listen(
+        &mut cluster,
+        "slow",
+        Reader::slow(1000 * SECOND),
+        SlowSubscriber::Wait,
+    );
+    let other = news(&mut cluster);
+
+    cluster.on(0, async |program| {
+        let topic = program.node.topic::<u32>("slow").unwrap();
+        for number in 0..1000 {
+            let _ = timeout(SECOND / 100, topic.publish(number)).await;
+        }
+    });
+    assert_news_flows(&mut cluster, &other);
+}
+
+#[test]
+fn many_waiting_publishers_do_not_delay_another_topic() {
+    let mut cluster = start(2);
+    listen(
+        &mut cluster,
+        "slow",
+        Reader::slow(SECOND / 10),
+        SlowSubscriber::Wait,
+    );
+    let other = news(&mut cluster);
+
+    // When the first window has passed, all the others want to send at once.
+    for number in 0..1000_u32 {
+        let node = cluster.program(0).node.clone();
+        drop(cluster.spawn(0, async move {
+            node.topic("slow").unwrap().publish(number).await;
+        }));
+    }
+    cluster.run_for(8 * SECOND);
+    assert_news_flows(&mut cluster, &other);
+}
+
+#[test]
+fn subscriber_that_outlives_its_node_gets_a_notice() {
+    let mut cluster = start(2);
+    let reader = news(&mut cluster);
+    publish(&mut cluster, "news", 0..1);
+    cluster.on(1, async |program| program.node.shutdown().await);
+    cluster.run_for(3 * SECOND);
+    assert_eq!(reader.take(), [Number(0), Notice]);
+}

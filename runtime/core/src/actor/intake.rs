@@ -54,11 +54,6 @@ impl Intake {
         self.address.core().is_drain_held() && !self.signal.has_released.load(Ordering::Relaxed)
     }
 
-    /// Returns whether the mailbox refuses messages, or is about to.
-    pub fn is_stopped(&self) -> bool {
-        self.address.core().is_stopped()
-    }
-
     /// Returns whether messages are queued in the mailbox.
     pub fn has_messages(&self) -> bool {
         self.address.queue_depth() > 0

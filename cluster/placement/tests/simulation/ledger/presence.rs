@@ -22,6 +22,9 @@ const VISITORS_MAX: usize = 4;
 /// The keys and values of a topic's members, sorted.
 pub(super) type Listed = Vec<(String, u64)>;
 
+/// The value of an actor for each topic and key.
+type Values = BTreeMap<(&'static str, &'static str), u64>;
+
 struct Visitor;
 
 impl Actor for Visitor {
@@ -40,8 +43,8 @@ pub(super) struct Lobby(Mutex<Records>);
 #[derive(Default)]
 struct Records {
     is_frozen: bool,
-    /// The running actors, each with its value for each topic and key.
-    visitors: Vec<(ActorRef<()>, BTreeMap<(&'static str, &'static str), u64>)>,
+    /// The running actors.
+    visitors: Vec<(ActorRef<()>, Values)>,
     /// The members that the watch of each topic has reported, by their IDs.
     watched: BTreeMap<&'static str, BTreeMap<String, Member<u64>>>,
     violations: Vec<String>,

@@ -239,9 +239,10 @@ impl<T> Subscription<T> {
     /// - In a cluster, a link has lost messages, a node is down, or a node has learned of the
     ///   subscription late. All subscribers of the node then get a notice, at most once a second.
     ///
-    /// A notice follows the messages before its gap, and does not need capacity in a mailbox. Several
-    /// gaps can share a notice, and a notice does not prove a gap. The fetched state may already
-    /// contain the next messages, so give both a version if applying a message twice does harm.
+    /// A notice does not need capacity in a mailbox. It follows the messages before its gap, unless a
+    /// fair or adaptive mailbox reorders them. Several gaps can share a notice, and a notice does not
+    /// prove a gap. The fetched state may already contain the next messages, so give both a version
+    /// if applying a message twice does harm.
     ///
     /// ```
     /// # use treewarden_runtime::{Failure, SlowSubscriber, System};
