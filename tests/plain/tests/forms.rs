@@ -309,7 +309,7 @@ async fn refused_instance_is_dropped() -> Result<(), Failure> {
 
     let (log, mut seen) = unbounded_channel();
     let refused = sessions.start_actor("session", Connection::new(log)).await;
-    assert!(matches!(refused, Err(AdminError::MaxChildren { .. })));
+    assert!(matches!(refused, Err(AdminError::MaxChildren)));
     assert_eq!(timeout(SECOND, seen.recv()).await?, None);
     Ok(())
 }

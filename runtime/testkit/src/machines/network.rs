@@ -89,6 +89,7 @@ pub(super) struct End {
 }
 
 /// The result of a round's deliveries.
+#[non_exhaustive]
 pub struct Traffic {
     pub has_listeners: bool,
     pub has_delivered: bool,
