@@ -41,6 +41,7 @@ fn each_package_is_tested_by_one_command() {
         "-ptreewarden-tests",
         "-ptreewarden-gamedays",
         "-ptreewarden-growth",
+        "-prooms",
     ];
     let mut tested: Vec<_> = [&[][..], &rest(), &end_to_end]
         .into_iter()
