@@ -20,7 +20,7 @@ kind: Deployment
 metadata:
   name: __dnsname__
 spec:
-  # Any number works. Each replica opens up to four connections. If an autoscaler sets the number,
+  # Any number works. Each replica opens up to six connections. If an autoscaler sets the number,
   # delete this line, or each `kubectl apply` resets it. If this file has already been applied, first
   # delete the line with `kubectl apply edit-last-applied deployment/__dnsname__`.
   replicas: 3
