@@ -136,6 +136,7 @@ fn only_end_to_end_tests_can_be_skipped() {
     // The test of `loyalty` needs a feature, so it is in no tier that needs only Rust.
     let exempt = [
         "examples/gamedays",
+        "examples/rooms",
         "examples/loyalty",
         "tests/book",
         "tests/e2e",
