@@ -166,8 +166,9 @@ impl Child {
     ///
     /// A task that calls `spawn_once` on its supervisor counts as intake without this call, where that
     /// cannot cost any work. It must have `BrutalKill`, or be the first child with a cleanup that the
-    /// supervisor would stop anyway. A loop with a shutdown time but without the tree's token keeps its
-    /// turn, because a stop does not reach it. The jobs that any other task leaves still drain.
+    /// supervisor would stop anyway. Under a dynamic supervisor, it need not be the first, because the
+    /// children stop together. A loop with a shutdown time but without the tree's token keeps its turn,
+    /// because a stop does not reach it. The jobs that any other task leaves still drain.
     pub fn intake(mut self) -> Self {
         self.spec.extras_mut().is_intake = true;
         self

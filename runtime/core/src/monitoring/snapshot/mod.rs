@@ -49,7 +49,8 @@ pub struct TreeSnapshot {
     pub shed: ByClass,
     /// How often it was restarted.
     pub restarts: u64,
-    /// How its last incarnations ended, the newest last.
+    /// How its last incarnations ended, the newest last. A supervised child lists only the exits that
+    /// were failures or caused a restart.
     pub last_exits: Vec<ExitReason>,
     /// The time since the latest exit, if the node is supervised.
     pub since_last_exit: Option<Duration>,
