@@ -22,8 +22,8 @@ use treewarden_runtime::{
 };
 
 use super::{
+    directory::{ClusterGroups, Directory},
     entry::Address,
-    handle::{ClusterGroups, Directory},
     watch::Subject,
 };
 use crate::{

@@ -11,7 +11,7 @@ use std::future::pending;
 use treewarden_runtime::plumbing::routing::hash_of;
 
 use super::{
-    change::Change, drain::WHOLE_NODE, handle::ClusterGroups, replica::Replica, watch::Subject,
+    change::Change, directory::ClusterGroups, drain::WHOLE_NODE, replica::Replica, watch::Subject,
 };
 
 const HELD_PREFIX: &str = "~held/";

@@ -25,17 +25,27 @@
 //!
 #![doc = include_str!("../../docs/groups.md")]
 
+// | File | Subject |
+// |---|---|
+// | `entry`, `change` | Addresses, keys, limits and errors; the change events |
+// | `replica/` | The replicated directory as a sans-I/O state machine, with its tests and fuzzer |
+// | `task` | The driver of the replica |
+// | `directory/`, `local` | The node's shared state and `ClusterGroups`; the local actors in it |
+// | `subscription`, `snapshot`, `watch` | Following all changes, a list, or one lookup |
+// | `reference`, `ask` | `ClusterRef` and its asks |
+// | `calls/` | `ActorHandle`, and calls by name and by key |
+// | `router/`, `route_error` | Group routers and their errors |
+// | `drain` | Stopping an actor or a node without losing accepted messages |
+// | `marks` | Facts about singletons and buckets, as reserved groups |
+// | `cycles/` | The search for deadlocks across nodes |
+
 mod ask;
 pub(crate) mod calls;
 mod change;
 pub(crate) mod cycles;
+mod directory;
 pub(crate) mod drain;
 mod entry;
-#[cfg(feature = "fuzzing")]
-#[doc(hidden)]
-pub mod fuzz;
-mod gossip;
-mod handle;
 mod local;
 mod marks;
 mod reference;
@@ -45,9 +55,6 @@ mod router;
 mod snapshot;
 mod subscription;
 mod task;
-#[cfg(test)]
-mod tests;
-mod versioned_entries;
 mod watch;
 
 pub use ask::ClusterAsk;
@@ -55,13 +62,16 @@ pub use calls::{
     BlockingCallError, ClusterMonitor, HandleAsk, HandleTell, KeyedHandle, WaitLimits,
 };
 pub use change::Change;
+pub use directory::ClusterGroups;
+pub(crate) use directory::Directory;
 pub(crate) use entry::ENTRIES_CEILING;
 pub use entry::{Address, ENTRIES_MAX, Found, GroupError, TOPIC_BYTES_MAX};
-pub use handle::ClusterGroups;
-pub(crate) use handle::Directory;
 pub use reference::{ClusterRef, ClusterTellError};
 
 pub(crate) use replica::Replica;
+#[cfg(feature = "fuzzing")]
+#[doc(hidden)]
+pub use replica::fuzz;
 pub use route_error::{GroupAskError, GroupRouteError};
 pub use router::{
     GroupAsk, GroupGather, GroupGathered, GroupRouter, GroupRouterBuilder, GroupTooFew, MemberLoad,

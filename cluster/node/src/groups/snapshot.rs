@@ -9,7 +9,7 @@ use std::{
 
 use futures_core::Stream;
 
-use super::{Address, Change, Changes, ClusterGroups, Directory, handle::State};
+use super::{Address, Change, Changes, ClusterGroups, Directory, directory::State};
 use crate::membership::NodeId;
 
 /// The names and groups of the cluster at one moment, as one node sees them.

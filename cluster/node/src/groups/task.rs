@@ -10,9 +10,9 @@ use tokio::{
 use treewarden_runtime::ActorRef;
 
 use super::{
+    directory::{Directory, clock_ms},
     entry::Standing,
-    gossip::Gossip,
-    handle::{Directory, clock_ms},
+    replica::Gossip,
 };
 use crate::{
     agent::Events,

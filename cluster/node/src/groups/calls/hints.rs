@@ -14,7 +14,7 @@ use treewarden_base::{
 use treewarden_runtime::plumbing::{guest, waits::Inspected};
 
 use crate::{
-    groups::{ClusterGroups, handle::Directory},
+    groups::{ClusterGroups, directory::Directory},
     membership::NodeId,
     remote::Awaiting,
 };

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use treewarden_runtime::{Ejection, Routing, plumbing::routing::Balancer};
 
 use super::{GroupRouter, Inner, members::Members};
-use crate::{groups::handle::ClusterGroups, remote::RemoteMessage};
+use crate::{groups::directory::ClusterGroups, remote::RemoteMessage};
 
 /// A builder for a [`GroupRouter`], created by [`ClusterGroups::router_builder`].
 #[derive(Clone, Debug)]

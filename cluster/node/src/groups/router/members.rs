@@ -7,9 +7,9 @@ use treewarden_runtime::plumbing::routing::Targets;
 use super::member::{Member, avoid_broken_links};
 use crate::{
     groups::{
+        directory::ClusterGroups,
         drain::STOPPED,
         entry::{Address, Found},
-        handle::ClusterGroups,
         watch::{Subject, Watch},
     },
     remote::RemoteMessage,

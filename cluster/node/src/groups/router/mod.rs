@@ -28,8 +28,8 @@ use treewarden_runtime::{
 
 use self::{member::Member, members::Members};
 use super::{
+    directory::ClusterGroups,
     entry::Address,
-    handle::ClusterGroups,
     reference::ClusterTellError,
     route_error::{GroupAskError, GroupRouteError},
 };

@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::entry::{ENTRIES_CEILING, Entry, Key, Standing};
+use super::Replica;
 use super::gossip::Gossip;
-use super::replica::Replica;
 use super::versioned_entries::{CHANGES_PER_DELTA, Delta};
+use crate::groups::entry::{ENTRIES_CEILING, Entry, Key, Standing};
 use crate::membership::{BootUid, NodeId, NodeName};
 use crate::remote::{RemoteMessage, TARGET_BYTES_MAX, from_postcard};
 

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::change::Change;
-use super::entry::{Address, GroupError, Standing};
+use super::Replica;
 use super::gossip::Gossip;
-use super::replica::Replica;
 use super::versioned_entries::{CHANGES_PER_BATCH, CHANGES_PER_DELTA};
+use crate::groups::change::Change;
+use crate::groups::entry::{Address, GroupError, Standing};
 use crate::membership::{BootUid, Metadata, NodeId, NodeName, Rng};
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -475,5 +475,5 @@ fn stop_is_announced_although_the_limit_of_entries_is_reached() {
     let mut replica = Replica::new(id(0), INTERVAL, 0).with_entries_max(1);
     replica.register("a", "~1", 1).unwrap();
     assert_eq!(replica.join("b", "~1"), Err(GroupError::TooManyEntries));
-    assert_eq!(replica.join(super::drain::STOPPED, "~1"), Ok(()));
+    assert_eq!(replica.join(crate::groups::drain::STOPPED, "~1"), Ok(()));
 }

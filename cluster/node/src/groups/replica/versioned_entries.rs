@@ -15,7 +15,7 @@ use std::ops::Bound;
 
 use serde::{Deserialize, Serialize};
 
-use super::entry::{ENTRIES_CEILING, Entry, Key, NOTE_BYTES_MAX, TOPIC_BYTES_MAX};
+use crate::groups::entry::{ENTRIES_CEILING, Entry, Key, NOTE_BYTES_MAX, TOPIC_BYTES_MAX};
 use crate::membership::NodeId;
 use crate::remote::TARGET_BYTES_MAX;
 
