@@ -8,7 +8,7 @@
 //! | `finish`, `recycling` | when an actor has finished its work; the replacement of its instance |
 //! | `moving` | passing unhandled messages to another address |
 //! | `guarded` | polling user code, with kill checks, panic handling and the actor's scope |
-//! | `cold` | rarely used state: watchers, an observer, resources, a stash |
+//! | `cold/` | rarely used state: watchers, an observer, resources, a stash |
 //! | `followers` | the subscriptions to topics, which follow the life of the address |
 //! | `address` | the task of an address, and the memory that an idle actor frees |
 //! | `detached` | an address without a task, for a guest |
