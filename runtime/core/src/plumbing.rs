@@ -11,7 +11,7 @@
 //! | [`Root`], [`RootAttachment`] | trees in the snapshots and the shutdown of a system |
 //! | [`HeldRoots`] | cluster nodes that outlive the trees of a program |
 //! | [`Attendance`], [`QueueStatus`] | jobs that a stop leaves in a work queue |
-//! | [`Intake`] | remote senders that a drain waits for |
+//! | [`DrainGuard`] | remote senders that a drain waits for |
 //! | [`noting_drains`] | retries that outlast the drain of an actor |
 //! | [`topics`] | topics whose publishers are on other nodes |
 //! | [`waits`] | deadlocks across nodes |
@@ -26,9 +26,9 @@ pub use crate::{
     actor::{
         blocking::{block_on, is_async_context},
         cell::poll_budget::YieldNow,
+        drain_guard::DrainGuard,
         drain_refusal::{Noted, noting_drains},
         host, injection,
-        intake::Intake,
         monitor::{MonitorFeed, MonitorRequest},
         recipient::RecipientId,
         withdrawal::{DirectTell, Withdrawal},

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use treewarden_base::{join::join_all, task};
 use treewarden_runtime::{
-    ActorId, ActorRef, AskError, MessageContext, Monitor, MonitorEvent, Reply, plumbing::Intake,
+    ActorId, ActorRef, AskError, MessageContext, Monitor, MonitorEvent, Reply, plumbing::DrainGuard,
 };
 
 use super::{
@@ -326,23 +326,23 @@ pub(super) async fn follow(
     directory: Weak<Directory>,
     target: String,
     mut monitor: Monitor,
-    intake: Intake,
+    guard: DrainGuard,
 ) {
     loop {
         let complete_drain = async {
             if let Some(directory) = directory.upgrade() {
                 let local = directory.announce(&target);
-                if let Some(local) = local.filter(|_| intake.is_holding()) {
+                if let Some(local) = local.filter(|_| guard.is_delaying()) {
                     let names = local.names.as_deref();
                     let is_busy = || {
                         has_backlog(&directory, local.actor.id(), names)
                             || local.actor.has_messages()
                     };
                     flush_in_time(&directory, local.names.clone(), is_busy).await;
-                    intake.release();
+                    guard.release();
                 }
             } else {
-                intake.release();
+                guard.release();
             }
             pending().await
         };
@@ -353,7 +353,7 @@ pub(super) async fn follow(
             event = monitor.next() => if let None | Some(MonitorEvent::Gone { .. }) = event {
                 break;
             },
-            () = intake.changed() => {}
+            () = guard.changed() => {}
             () = complete_drain => {}
         }
     }

@@ -10,13 +10,13 @@ use std::{
 
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::plumbing::Intake;
+use treewarden_runtime::plumbing::DrainGuard;
 
 use super::{hub::Hub, wire::DELIVERIES};
 use crate::groups::drain::until_overdue;
 
-/// The intake and the topics of each actor. Dropping an intake lets its drain continue.
-type Batch = Mutex<BTreeMap<usize, (Arc<Intake>, Vec<Arc<str>>)>>;
+/// The guard and the topics of each actor. Dropping a guard lets its drain continue.
+type Batch = Mutex<BTreeMap<usize, (Arc<DrainGuard>, Vec<Arc<str>>)>>;
 
 #[derive(Default)]
 pub(super) struct Drains {
@@ -26,11 +26,11 @@ pub(super) struct Drains {
 }
 
 impl Hub {
-    pub(super) fn hold_drain(
+    pub(super) fn delay_drain(
         self: Arc<Self>,
         topic: &Arc<str>,
         actor: usize,
-        hold: &dyn Fn() -> Intake,
+        guard: &dyn Fn() -> DrainGuard,
     ) {
         let mut open = self.drains.open.locked();
         let known = open.upgrade();
@@ -41,7 +41,7 @@ impl Hub {
         let mut actors = batch.locked();
         let (_, topics) = actors
             .entry(actor)
-            .or_insert_with(|| (Arc::new(hold()), Vec::new()));
+            .or_insert_with(|| (Arc::new(guard()), Vec::new()));
         topics.push(topic.clone());
         drop(actors);
         drop(open);
@@ -64,7 +64,7 @@ impl Hub {
         *self.drains.open.locked() = Weak::new();
         let actors = std::mem::take(&mut *batch.locked());
 
-        let is_busy = || actors.values().any(|(intake, _)| intake.has_messages());
+        let is_busy = || actors.values().any(|(guard, _)| guard.has_messages());
         tokio::select! {
             biased;
             () = self.flush() => {}
@@ -76,10 +76,10 @@ impl Hub {
         }
         drop(turn);
 
-        for (intake, topics) in actors.into_values() {
+        for (guard, topics) in actors.into_values() {
             for topic in topics {
-                let intake = intake.clone();
-                self.after_backlog(&topic, move || drop(intake));
+                let guard = guard.clone();
+                self.after_backlog(&topic, move || drop(guard));
             }
         }
     }

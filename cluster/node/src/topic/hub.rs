@@ -16,7 +16,7 @@ use treewarden_base::{env::HashMap, log_limit::LogLimit, sync::MutexExt, task};
 use treewarden_runtime::{
     System, Topic,
     plumbing::{
-        Intake,
+        DrainGuard,
         topics::{Demand, Source, Topics},
     },
 };
@@ -233,8 +233,8 @@ impl Source for Hub {
         self.with_sessions(|sessions| sessions.add_notice(notify));
     }
 
-    fn draining(self: Arc<Self>, topic: &Arc<str>, actor: usize, hold: &dyn Fn() -> Intake) {
-        self.hold_drain(topic, actor, hold);
+    fn draining(self: Arc<Self>, topic: &Arc<str>, actor: usize, guard: &dyn Fn() -> DrainGuard) {
+        self.delay_drain(topic, actor, guard);
     }
 }
 

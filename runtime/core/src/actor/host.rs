@@ -197,7 +197,7 @@ impl HostHandle {
     pub fn start(&self) {
         self.core().request_start();
         // The drain has outlasted a crash, whose restart has opened the mailbox.
-        if self.core().is_draining() && !self.core().is_drain_held() {
+        if self.core().is_draining() && !self.core().is_drain_delayed() {
             self.target.close();
         }
         self.have_commands_read();
@@ -299,7 +299,7 @@ impl HostHandle {
         }
 
         // The state can change without an exit or a start, for example during a backoff.
-        core.notify_intakes();
+        core.notify_drain_guards();
 
         // The task of the address notifies the watchers, because they run user code and this caller
         // may hold locks.

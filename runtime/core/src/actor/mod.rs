@@ -13,7 +13,7 @@
 //! | `host`, `guest` | addresses that a supervisor starts; lightweight actors inside an actor |
 //! | `watchdog/`, `deadlock/` | detection of slow handlers and of deadlocks |
 //! | `idle` | freeing the memory of idle actors |
-//! | `intake` | remote senders that a drain waits for |
+//! | `drain_guard` | remote senders that a drain waits for |
 //! | `injection` | the hook for fault injection |
 
 pub(crate) mod ask;
@@ -22,6 +22,7 @@ pub(crate) mod cell;
 pub(crate) mod context;
 mod deadline;
 pub(crate) mod deadlock;
+pub(crate) mod drain_guard;
 pub(crate) mod drain_refusal;
 pub(crate) mod failure_handle;
 pub(crate) mod guest;
@@ -30,7 +31,6 @@ pub mod host;
 pub(crate) mod idle;
 #[doc(hidden)]
 pub mod injection;
-pub(crate) mod intake;
 pub(crate) mod monitor;
 pub(crate) mod recipient;
 pub(crate) mod reference;

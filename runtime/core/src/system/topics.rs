@@ -7,7 +7,7 @@ use std::{
 };
 
 use crate::{
-    actor::{cell::followers::Followed, intake::Intake},
+    actor::{cell::followers::Followed, drain_guard::DrainGuard},
     base::sharded_map::ShardedMap,
 };
 
@@ -48,8 +48,8 @@ pub trait Source: Send + Sync {
     /// Calls `notify` once the publishers know all changes that were reported so far.
     fn when_announced(&self, notify: Box<dyn FnOnce() + Send>);
 
-    /// Reports that a subscriber begins to drain. `actor` identifies it, and `hold` delays its drain.
-    fn draining(self: Arc<Self>, topic: &Arc<str>, actor: usize, hold: &dyn Fn() -> Intake);
+    /// Reports that a subscriber begins to drain. `actor` identifies it, and `guard` delays its drain.
+    fn draining(self: Arc<Self>, topic: &Arc<str>, actor: usize, guard: &dyn Fn() -> DrainGuard);
 }
 
 impl Topics {

@@ -7,7 +7,7 @@ use std::{
 };
 
 use treewarden_base::task;
-use treewarden_runtime::{ActorRef, plumbing::Intake};
+use treewarden_runtime::{ActorRef, plumbing::DrainGuard};
 
 use super::{Directory, MarkedTree, State};
 use crate::groups::{
@@ -407,8 +407,8 @@ impl ClusterGroups {
         let is_target = name == target;
         let local = state.locals.entry(target).or_insert_with_key(|target| {
             let directory = Arc::downgrade(&self.directory);
-            let intake = Intake::attach(actor);
-            let following = drain::follow(directory, target.clone(), actor.monitor(), intake);
+            let guard = DrainGuard::attach(actor);
+            let following = drain::follow(directory, target.clone(), actor.monitor(), guard);
             task::detach_on(links.runtime(), following);
             Local {
                 actor: Arc::new(actor.clone()),

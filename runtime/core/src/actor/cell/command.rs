@@ -110,9 +110,9 @@ impl Core {
         }
     }
 
-    /// Requests a drain that the run loop sees only together with its hold.
-    pub(super) fn apply_held(&self, drain: Input) {
-        self.update(|word| stepped(stepped(word, Input::Hold), drain));
+    /// Requests a drain that the run loop sees only together with its delay.
+    pub(super) fn apply_delayed(&self, drain: Input) {
+        self.update(|word| stepped(stepped(word, Input::Delay), drain));
     }
 
     /// Requests a start, and clears the requests that were meant for the previous incarnation.
@@ -156,9 +156,9 @@ impl Core {
         self.lifecycle().drains()
     }
 
-    pub(crate) fn is_drain_held(&self) -> bool {
+    pub(crate) fn is_drain_delayed(&self) -> bool {
         let lifecycle = self.lifecycle();
-        lifecycle.drains() && lifecycle.is_held
+        lifecycle.drains() && lifecycle.is_delayed
     }
 
     /// Returns whether the supervisor has asked for the exit, and a drain continues until then.

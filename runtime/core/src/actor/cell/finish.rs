@@ -91,7 +91,7 @@ fn has_finished(address: &dyn Hosted, tasks_are_done: impl FnOnce(&Core) -> bool
 pub(super) fn is_drained(address: &dyn Hosted) -> bool {
     let lifecycle = address.core().lifecycle();
     let has_no_source = |core: &Core| core.drain_streams() && core.running_tasks().is_none();
-    lifecycle.drains() && !lifecycle.is_held && has_finished(address, has_no_source)
+    lifecycle.drains() && !lifecycle.is_delayed && has_finished(address, has_no_source)
 }
 
 /// Returns whether the message loop ends, now that it has found no message. It also answers the

@@ -1,6 +1,6 @@
 //! The subscriptions of an address, which follow its life without a task.
 //!
-//! A watcher and an intake for each subscription would take more memory than the subscription, and
+//! A watcher and a drain guard for each subscription would take more memory than the subscription, and
 //! would make the drain of an actor with many of them quadratic.
 
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use std::sync::Arc;
 /// What a [`Follower`] learns about its address.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Followed {
-    /// A drain is about to begin. An intake that is attached now still holds it.
+    /// A drain is about to begin. A drain guard that is attached now still delays it.
     Draining,
     /// The address may have stopped, or may accept messages again. The caller may hold locks.
     Changed,

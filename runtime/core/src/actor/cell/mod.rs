@@ -492,10 +492,10 @@ impl<M> Cell<M> {
         }
     }
 
-    /// Applies a request to drain, and closes the mailbox unless an intake holds it open. The caller
-    /// must wake the run loop.
+    /// Applies a request to drain, and closes the mailbox unless a drain guard keeps it open. The
+    /// caller must wake the run loop.
     pub(crate) fn drain(&self, request: lifecycle::Input) {
-        if self.core.hold_drain(request) {
+        if self.core.delay_drain(request) {
             return;
         }
         self.queue.close();

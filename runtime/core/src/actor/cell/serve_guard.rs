@@ -195,7 +195,7 @@ impl<'a, M: Send + 'static, W: Watch> ServeGuard<'a, M, W> {
     pub(super) fn report_start(&self) {
         let core = &self.cell.core;
         core.set_state(AddressState::Running);
-        core.notify_intakes();
+        core.notify_drain_guards();
         if core.incarnation() > 1 {
             core.tell_followers(super::followers::Followed::Restarted);
         }

@@ -11,7 +11,7 @@ use treewarden_base::sync::MutexExt;
 use super::offer::Queued;
 use super::subscribers::{Subscriber, Subscribers};
 use super::{SlowSubscriber, Subscription, Topic};
-use crate::actor::{cell::followers::Followed, intake::Intake, recipient::Recipient};
+use crate::actor::{cell::followers::Followed, drain_guard::DrainGuard, recipient::Recipient};
 use crate::system::System;
 use crate::system::registry::LookupError;
 use crate::system::topics::{AnyTopic, Source, Topics};
@@ -186,7 +186,9 @@ impl<T: Send + 'static> AnyTopic for Shared<T> {
         let subscriber = self.change(|all| all.check_actor(number, will_drain));
         if will_drain && let Some(address) = subscriber.and_then(|it| it.recipient.hosted()) {
             let actor = Arc::as_ptr(&address).addr();
-            source.draining(&self.name, actor, &|| Intake::attach_to(address.clone()));
+            source.draining(&self.name, actor, &|| {
+                DrainGuard::attach_to(address.clone())
+            });
         }
     }
 }

@@ -20,7 +20,7 @@
 //! | `requests` | requests to fail or finish, and the cause of a stop |
 //! | `deadlocks` | the last deadlock, and the restart group |
 //! | `resources` | timers, streams, tasks and other resources of an incarnation |
-//! | `sources` | intakes and followers |
+//! | `sources` | drain guards and followers |
 //! | `exits` | the last exit, and its watchers |
 
 mod deadlocks;
@@ -41,7 +41,7 @@ use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
 
 use super::{Core, finish, followers::Followers, moving::StopCause, stream_gate::StreamGate};
-use crate::actor::intake;
+use crate::actor::drain_guard;
 use crate::{
     actor::{
         deadlock::RestartGroup, host::Observer, monitor::Watcher, tasks::Tasks, timer::Timers,
@@ -63,8 +63,8 @@ pub(super) mod mark {
     pub(super) const HAS_TASKS: u16 = 1 << 4;
     /// The address has had a stash.
     pub(super) const HAS_STASH: u16 = 1 << 5;
-    /// The address has had an intake.
-    pub(super) const HAS_INTAKE: u16 = 1 << 6;
+    /// The address has had a drain guard.
+    pub(super) const HAS_DRAIN_GUARD: u16 = 1 << 6;
     /// A shutdown of the system leaves the stop of the actor to its owner.
     pub(super) const STOPPED_BY_OWNER: u16 = 1 << 7;
     /// The registry has a name for the address.
@@ -103,9 +103,9 @@ struct ColderState {
     tasks: Option<Arc<Tasks>>,
     /// It exists if the current incarnation has attached a stream.
     stream_gate: Option<Arc<StreamGate>>,
-    /// The signals of the [intakes](crate::actor::intake): one for each node that exposes the actor,
+    /// The signals of the [drain guards](drain_guard): one for each node that exposes the actor,
     /// and one for the cluster topics of a node during a drain.
-    intakes: Vec<Arc<intake::Signal>>,
+    drain_guards: Vec<Arc<drain_guard::Signal>>,
     /// The work queues from which any incarnation has taken items.
     work_queues: Vec<Arc<QueueStatus>>,
     /// When the run loop last parked, and how many messages it had taken by then.

@@ -1,4 +1,4 @@
-//! The sources of messages that follow the state of an address: intakes and followers.
+//! The sources of messages that follow the state of an address: drain guards and followers.
 
 use std::sync::{Arc, atomic::Ordering};
 
@@ -9,7 +9,7 @@ use crate::actor::{
         followers::{Followed, Follower},
         lifecycle::Input,
     },
-    intake,
+    drain_guard,
     reference::AddressState,
 };
 
@@ -19,61 +19,59 @@ impl Core {
         self.is_draining() || self.state() == AddressState::Stopped
     }
 
-    pub(crate) fn add_intake(&self, signal: Arc<intake::Signal>) {
-        self.make_cold().colder().intakes.push(signal);
-        self.marks.fetch_or(mark::HAS_INTAKE, Ordering::SeqCst);
+    pub(crate) fn add_drain_guard(&self, signal: Arc<drain_guard::Signal>) {
+        self.make_cold().colder().drain_guards.push(signal);
+        self.marks.fetch_or(mark::HAS_DRAIN_GUARD, Ordering::SeqCst);
     }
 
-    pub(crate) fn remove_intake(&self, signal: &Arc<intake::Signal>) {
+    pub(crate) fn remove_drain_guard(&self, signal: &Arc<drain_guard::Signal>) {
         let mut cold = self.make_cold();
-        let intakes = &mut cold.colder().intakes;
-        intakes.retain(|other| !Arc::ptr_eq(other, signal));
+        let guards = &mut cold.colder().drain_guards;
+        guards.retain(|other| !Arc::ptr_eq(other, signal));
     }
 
-    /// Records the release of one intake, and returns whether all have released a held drain.
-    pub(crate) fn release_intake(&self, signal: &intake::Signal) -> bool {
+    /// Records the release of one guard, and returns whether all have released a delayed drain.
+    pub(crate) fn release_drain_guard(&self, signal: &drain_guard::Signal) -> bool {
         let mut cold = self.make_cold();
         signal.has_released.store(true, Ordering::Relaxed);
 
-        // The hold is read under the lock, because a later drain may have further intakes.
-        let mut intakes = cold.colder().intakes.iter();
-        self.is_drain_held() && intakes.all(|other| other.has_released.load(Ordering::Relaxed))
+        // The delay is read under the lock, because a later drain may have further guards.
+        let mut guards = cold.colder().drain_guards.iter();
+        self.is_drain_delayed() && guards.all(|other| other.has_released.load(Ordering::Relaxed))
     }
 
-    /// Requests a drain that waits for the intakes, and returns `false` if there are none.
-    pub(in crate::actor::cell) fn hold_drain(&self, drain: Input) -> bool {
+    /// Requests a drain that waits for the guards, and returns `false` if there are none.
+    pub(in crate::actor::cell) fn delay_drain(&self, drain: Input) -> bool {
         if !self.is_draining() {
             self.tell_followers(Followed::Draining);
         }
-        if !self.is_marked(mark::HAS_INTAKE) {
+        if !self.is_marked(mark::HAS_DRAIN_GUARD) {
             return false;
         }
 
-        // Under the lock, an intake that is being dropped either is gone or will see the hold.
+        // Under the lock, a guard that is being dropped either is gone or will see the delay.
         let mut cold = self.make_cold();
-        if cold.colder().intakes.is_empty() {
+        if cold.colder().drain_guards.is_empty() {
             return false;
         }
         if !self.is_draining() {
-            for signal in &cold.colder().intakes {
+            for signal in &cold.colder().drain_guards {
                 signal.has_released.store(false, Ordering::Relaxed);
             }
         }
-        self.apply_held(drain);
+        self.apply_delayed(drain);
         drop(cold);
 
-        self.notify_intakes();
+        self.notify_drain_guards();
         true
     }
 
     #[inline]
-    pub(crate) fn notify_intakes(&self) {
+    pub(crate) fn notify_drain_guards(&self) {
         self.tell_followers(Followed::Changed);
-        if self.is_marked(mark::HAS_INTAKE) {
-            let intakes = self.make_cold().colder().intakes.clone();
-            intakes
-                .iter()
-                .for_each(|signal| signal.changed.notify_one());
+        if self.is_marked(mark::HAS_DRAIN_GUARD) {
+            let guards = self.make_cold().colder().drain_guards.clone();
+            guards.iter().for_each(|signal| signal.changed.notify_one());
         }
     }
 

@@ -42,8 +42,8 @@ pub(crate) struct Lifecycle {
     pub(crate) phase: Phase,
     /// Whether the host has asked for the exit, whose reason is then `Shutdown`.
     pub(crate) is_shutdown: bool,
-    /// Whether an [intake](crate::actor::intake) keeps the drain from closing the mailbox.
-    pub(crate) is_held: bool,
+    /// Whether a [drain guard](crate::actor::drain_guard) keeps the drain from closing the mailbox.
+    pub(crate) is_delayed: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,8 +54,8 @@ pub(crate) enum Input {
     ShutDown {
         drains: bool,
     },
-    /// An intake holds the drain that is about to begin.
-    Hold,
+    /// A drain guard delays the drain that is about to begin.
+    Delay,
     Release,
     /// The run loop begins a replacement, unless another request has overtaken it.
     Replace,
@@ -113,8 +113,8 @@ impl Lifecycle {
                 self.want = self.want.max(if drains { Want::Drain } else { Want::Stop });
             }
 
-            Input::Hold => self.is_held |= !self.drains(),
-            Input::Release => self.is_held = false,
+            Input::Delay => self.is_delayed |= !self.drains(),
+            Input::Release => self.is_delayed = false,
 
             Input::Replace if self.phase == Phase::Live && self.recycles() => {
                 self.phase = Phase::Replacing;
@@ -132,7 +132,7 @@ impl Lifecycle {
                 self.exit();
                 self.reopen();
                 self.phase = Phase::Live;
-                self.is_held &= self.drains();
+                self.is_delayed &= self.drains();
             }
 
             Input::Replace | Input::Replaced | Input::Fail | Input::Fulfill => {}
@@ -155,14 +155,14 @@ impl Lifecycle {
         };
         self.phase = Phase::Exited;
         self.is_shutdown = false;
-        self.is_held &= self.drains();
+        self.is_delayed &= self.drains();
     }
 
     #[inline]
     fn reopen(&mut self) {
         if self.phase == Phase::Exited && self.want < Want::LastingDrain {
             self.want = Want::Run;
-            self.is_held = false;
+            self.is_delayed = false;
         }
     }
 
@@ -185,7 +185,7 @@ impl Lifecycle {
             want: WANTS[(word & WANT_BITS) as usize],
             phase: PHASES[(word >> 3 & 0b11) as usize],
             is_shutdown: word & 1 << 5 != 0,
-            is_held: word & 1 << 6 != 0,
+            is_delayed: word & 1 << 6 != 0,
         }
     }
 
@@ -194,6 +194,6 @@ impl Lifecycle {
         self.want as u32
             | (self.phase as u32) << 3
             | u32::from(self.is_shutdown) << 5
-            | u32::from(self.is_held) << 6
+            | u32::from(self.is_delayed) << 6
     }
 }

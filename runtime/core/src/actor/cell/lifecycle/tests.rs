@@ -6,14 +6,14 @@ const NEW: Lifecycle = Lifecycle {
     want: Want::Run,
     phase: Phase::Live,
     is_shutdown: false,
-    is_held: false,
+    is_delayed: false,
 };
 
 fn inputs() -> impl Iterator<Item = Input> {
     let others = [
         Input::ShutDown { drains: false },
         Input::ShutDown { drains: true },
-        Input::Hold,
+        Input::Delay,
         Input::Release,
         Input::Replace,
         Input::Replaced,
@@ -126,6 +126,6 @@ fn request_during_a_replacement_applies_to_the_new_instance() {
 }
 
 #[test]
-fn drain_that_has_closed_the_mailbox_is_not_held_again() {
-    for_each_step(|before, _, after| !before.drains() || before.is_held || !after.is_held);
+fn drain_that_has_closed_the_mailbox_is_not_delayed_again() {
+    for_each_step(|before, _, after| !before.drains() || before.is_delayed || !after.is_delayed);
 }

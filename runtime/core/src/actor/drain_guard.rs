@@ -1,9 +1,9 @@
-//! [`Intake`]: a source of messages that a drain waits for, such as the links of a cluster node.
+//! [`DrainGuard`]: makes a drain wait for a source of messages, such as the links of a cluster node.
 //!
-//! A remote tell is accepted long before it reaches the mailbox. The drain of an address with an
-//! intake is therefore *held* at first: the mailbox stays open, and the actor keeps running although
-//! it is empty. The intake stops its senders, delivers their messages, and then releases the drain.
-//! An address with several intakes waits for all of them.
+//! A remote tell is accepted long before it reaches the mailbox. The drain of an address with a
+//! guard is therefore *delayed* at first: the mailbox stays open, and the actor keeps running
+//! although it is empty. The guard's owner stops its senders, delivers their messages, and then
+//! releases the drain. An address with several guards waits for all of them.
 
 use std::{
     fmt,
@@ -17,29 +17,29 @@ use tokio::sync::Notify;
 
 use crate::actor::{cell::lifecycle::Input, host::Hosted, reference::ActorRef};
 
-/// Holds each drain of an address until [`release`](Self::release) is called or this is dropped.
-pub struct Intake {
+/// Delays each drain of an address until [`release`](Self::release) is called or this is dropped.
+pub struct DrainGuard {
     address: Arc<dyn Hosted>,
     signal: Arc<Signal>,
 }
 
-/// What an address shares with one of its intakes.
+/// What an address shares with one of its guards.
 #[derive(Default)]
 pub(crate) struct Signal {
     pub(crate) changed: Notify,
-    /// Whether the intake has released the current drain. It changes under the address's lock.
+    /// Whether the guard has released the current drain. It changes under the address's lock.
     pub(crate) has_released: AtomicBool,
 }
 
-impl Intake {
-    /// Attaches an intake to an address.
+impl DrainGuard {
+    /// Attaches a guard to an address.
     pub fn attach<M: Send + 'static>(actor: &ActorRef<M>) -> Self {
         Self::attach_to(actor.cell.clone())
     }
 
     pub(crate) fn attach_to(address: Arc<dyn Hosted>) -> Self {
         let signal = Arc::new(Signal::default());
-        address.core().add_intake(signal.clone());
+        address.core().add_drain_guard(signal.clone());
         Self { address, signal }
     }
 
@@ -50,8 +50,8 @@ impl Intake {
     }
 
     /// Returns whether a drain waits for [`release`](Self::release).
-    pub fn is_holding(&self) -> bool {
-        self.address.core().is_drain_held() && !self.signal.has_released.load(Ordering::Relaxed)
+    pub fn is_delaying(&self) -> bool {
+        self.address.core().is_drain_delayed() && !self.signal.has_released.load(Ordering::Relaxed)
     }
 
     /// Returns whether messages are queued in the mailbox.
@@ -59,9 +59,9 @@ impl Intake {
         self.address.queue_depth() > 0
     }
 
-    /// Lets a held drain close the mailbox and finish, once the other intakes have done the same.
+    /// Lets a delayed drain close the mailbox and finish, once the other guards have done the same.
     pub fn release(&self) {
-        if self.address.core().release_intake(&self.signal) {
+        if self.address.core().release_drain_guard(&self.signal) {
             // The mailbox closes first. Otherwise it could accept a message after the exit.
             self.address.close();
             self.address.core().apply(Input::Release);
@@ -70,15 +70,15 @@ impl Intake {
     }
 }
 
-impl Drop for Intake {
+impl Drop for DrainGuard {
     fn drop(&mut self) {
-        self.address.core().remove_intake(&self.signal);
+        self.address.core().remove_drain_guard(&self.signal);
         self.release();
     }
 }
 
-impl fmt::Debug for Intake {
+impl fmt::Debug for DrainGuard {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Intake({})", self.address.core().path())
+        write!(f, "DrainGuard({})", self.address.core().path())
     }
 }
