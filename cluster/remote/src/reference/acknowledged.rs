@@ -201,7 +201,7 @@ fn next_pause(
     deadline: Instant,
 ) -> Option<Duration> {
     let remaining = deadline.saturating_duration_since(Instant::now());
-    let backoff = peer.pause(attempts);
+    let backoff = peer.backoff(attempts);
     if backoff < remaining {
         return Some(backoff);
     }
@@ -209,7 +209,7 @@ fn next_pause(
     // The other half is left for the response. An attempt that the deadline cuts off would turn a
     // certain refusal into an unknown outcome.
     let half = remaining / 2;
-    let backoff_min = peer.pause(1);
+    let backoff_min = peer.backoff(1);
     (half >= backoff_min.max(last_attempt)).then_some(half)
 }
 

@@ -364,8 +364,8 @@ impl<M: Send + 'static> Forwarder<M> {
         sequence: u64,
     ) {
         /// Counts a message whose link ends while it waits.
-        struct Held<'a, M>(Option<M>, &'a Answering);
-        impl<M> Drop for Held<'_, M> {
+        struct Waiting<'a, M>(Option<M>, &'a Answering);
+        impl<M> Drop for Waiting<'_, M> {
             fn drop(&mut self) {
                 if let Some(message) = self.0.take() {
                     drop_refused(message, AskError::Disconnected);
@@ -373,10 +373,10 @@ impl<M: Send + 'static> Forwarder<M> {
                 }
             }
         }
-        let mut held = Held(Some(message), &mailbox.answering);
-        while let Some(message) = held.0.take() {
-            held.0 = mailbox.try_tell(message, context.as_ref(), has_reply, sequence);
-            match held.0 {
+        let mut waiting = Waiting(Some(message), &mailbox.answering);
+        while let Some(message) = waiting.0.take() {
+            waiting.0 = mailbox.try_tell(message, context.as_ref(), has_reply, sequence);
+            match waiting.0 {
                 Some(_) => endpoint.capacity().await,
                 None => tokio::task::coop::consume_budget().await,
             }

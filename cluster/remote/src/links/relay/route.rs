@@ -23,7 +23,7 @@ use treewarden_base::{
 use treewarden_membership::swim::NodeId;
 
 use super::tunnel;
-use crate::{lane::Lane, links::Shared, outbound::peer::Hold};
+use crate::{lane::Lane, links::Shared, outbound::peer::Pause};
 
 /// The time for each step. Together they must be well below the session of a sharding.
 const STEP: Duration = Duration::from_millis(200);
@@ -85,11 +85,11 @@ impl Route {
 async fn maintain(links: Arc<Shared>, node: NodeId, route: watch::Sender<Via>) {
     loop {
         let before = route.borrow().clone();
-        let mut hold = None;
+        let mut pause = None;
         let found = tokio::select! {
             found = repair(&links, &node, &before) => found,
-            held = prepare_return(&links, &node), if before.is_some() => {
-                hold = Some(held);
+            started = prepare_return(&links, &node), if before.is_some() => {
+                pause = Some(started);
                 Some(None)
             }
         };
@@ -112,24 +112,24 @@ async fn maintain(links: Arc<Shared>, node: NodeId, route: watch::Sender<Via>) {
         route.send_replace(via);
 
         // The waiting tells must not enter a link that is about to end.
-        if let Some(hold) = hold {
-            let _ = timeout(SEARCH, hold.links_ended(Instant::now())).await;
+        if let Some(pause) = pause {
+            let _ = timeout(SEARCH, pause.links_ended(Instant::now())).await;
         }
     }
 }
 
 /// Waits until the direct route works, and the links through the relay can end without a loss.
-async fn prepare_return(links: &Arc<Shared>, node: &NodeId) -> Hold {
+async fn prepare_return(links: &Arc<Shared>, node: &NodeId) -> Pause {
     loop {
         until_direct_works(links, node).await;
 
         // A slow actor must not keep the senders to other actors waiting, so it postpones the
         // return instead.
         let peers = Lane::ALL.map(|lane| links.peer(node, lane));
-        if let Some(hold) = Hold::start(peers.into())
-            && timeout(SEARCH, hold.confirmed()).await.is_ok()
+        if let Some(pause) = Pause::start(peers.into())
+            && timeout(SEARCH, pause.confirmed()).await.is_ok()
         {
-            return hold;
+            return pause;
         }
     }
 }

@@ -39,8 +39,8 @@ pub(super) struct Channel {
     pub(super) number: Option<u32>,
     /// Whether `Close` was queued and `Closed` has not arrived yet.
     pub(super) is_closing: bool,
-    /// Whether a [hold](super::holding) keeps its senders waiting.
-    pub(super) is_held: bool,
+    /// Whether a [pause](super::pausing) keeps its senders waiting.
+    pub(super) is_paused: bool,
     pub(super) credit: SendCredit,
     /// The number of messages sent since the channel was opened.
     pub(super) sent: u64,
@@ -93,7 +93,7 @@ impl Channel {
     }
 
     pub(super) fn can_take(&self) -> bool {
-        !self.is_closing && !self.is_held && !self.is_sending_large && self.credit.is_left()
+        !self.is_closing && !self.is_paused && !self.is_sending_large && self.credit.is_left()
     }
 }
 
@@ -108,7 +108,7 @@ impl State {
             target: Weak::new(),
             number: None,
             is_closing: false,
-            is_held: self.is_holding && key.has_user_data(),
+            is_paused: self.is_pausing && key.has_user_data(),
             credit: SendCredit::new(),
             sent: 0,
             asked: 0,

@@ -7,7 +7,7 @@
 //! |---|---|---|
 //! | `draining` | The channels to actors that are about to stop | Open them again |
 //! | `unused` | All channels of an unused link | Open them again |
-//! | `holding` | The channels with user data, before their link is replaced | Wait |
+//! | `pausing` | The channels with user data, before their link is replaced | Wait |
 //! | `leaving` | The application's channels, before this node leaves | Get their messages back |
 
 use super::{

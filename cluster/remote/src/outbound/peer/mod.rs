@@ -21,10 +21,10 @@ mod channel;
 mod closing;
 mod draining;
 mod frames;
-mod holding;
 mod leaving;
 mod link;
 mod locked;
+mod pausing;
 mod places;
 mod releases;
 mod sending;
@@ -69,7 +69,7 @@ use treewarden_base::sync::MutexExt;
 use treewarden_membership::swim::{BootUid, NodeId};
 
 pub use draining::Awaiting;
-pub(crate) use holding::Hold;
+pub(crate) use pausing::Pause;
 pub(crate) use target::{Target, TargetKey};
 
 /// The number of the monitor in an [echo request](Peer::echo). Real monitors are numbered from 1.
@@ -220,7 +220,7 @@ impl Peer {
     }
 
     /// Returns the delay after this many failed attempts.
-    pub(crate) fn pause(&self, attempts: u32) -> Duration {
+    pub(crate) fn backoff(&self, attempts: u32) -> Duration {
         self.config.backoff(attempts)
     }
 

@@ -67,8 +67,8 @@ pub(super) struct State {
     pub(super) messages_at_shutdown: Option<u32>,
     /// The number of messages that it has read, unless the announced count is impossible.
     pub(super) messages_read_at_shutdown: Option<u64>,
-    /// Whether a [hold](super::holding) is in effect.
-    pub(super) is_holding: bool,
+    /// Whether a [pause](super::pausing) is in effect.
+    pub(super) is_pausing: bool,
     /// What the link had not delivered when the peer ended.
     pub(super) at_stake_at_end: AtStake,
     /// Whether a task [waits](super::Peer::until) for the next change.
@@ -121,7 +121,7 @@ impl State {
             read_at_shutdown: None,
             messages_at_shutdown: None,
             messages_read_at_shutdown: None,
-            is_holding: false,
+            is_pausing: false,
             at_stake_at_end: AtStake::default(),
             has_waiters: false,
         }
@@ -164,8 +164,8 @@ impl State {
             channel.is_sending_large = false;
             channel.closes_after_large = false;
 
-            // The senders of a held channel wait for the next link.
-            if !(channel.is_held && cause == Unsent::Disconnected) {
+            // The senders of a paused channel wait for the next link.
+            if !(channel.is_paused && cause == Unsent::Disconnected) {
                 channel.return_waiting(cause, aftermath);
             }
         }

@@ -1,7 +1,7 @@
 //! Replaces the working links to a node without losing a tell.
 //!
-//! A *hold* [closes](super::closing) the channels with [user data](super::TargetKey::has_user_data). Their
-//! senders wait until the hold ends, also if the link ends in the meantime.
+//! A *pause* [closes](super::closing) the channels with [user data](super::TargetKey::has_user_data). Their
+//! senders wait until the pause ends, also if the link ends in the meantime.
 
 use std::sync::Arc;
 
@@ -12,12 +12,12 @@ use super::{
     state::{Aftermath, Phase, State},
 };
 
-/// Holds the channels of these peers until it is dropped. A peer can have one hold at a time.
-pub(crate) struct Hold(Vec<Arc<Peer>>);
+/// Pauses the channels of these peers until it is dropped. A peer can have one pause at a time.
+pub(crate) struct Pause(Vec<Arc<Peer>>);
 
-impl Hold {
-    /// Starts a hold, unless a channel still awaits its confirmation. Its actor is slow then, and the
-    /// hold would delay the other channels in vain.
+impl Pause {
+    /// Starts a pause, unless a channel still awaits its confirmation. Its actor is slow then, and the
+    /// pause would delay the other channels in vain.
     pub(crate) fn start(peers: Vec<Arc<Peer>>) -> Option<Self> {
         let is_closing = |peer: &Arc<Peer>| {
             let mut state = peer.locked();
@@ -27,14 +27,14 @@ impl Hold {
         if peers.iter().any(is_closing) {
             return None;
         }
-        peers.iter().for_each(|peer| peer.locked().hold());
+        peers.iter().for_each(|peer| peer.locked().pause());
         Some(Self(peers))
     }
 
-    /// Waits until no held channel is open.
+    /// Waits until no paused channel is open.
     pub(crate) async fn confirmed(&self) {
         for peer in &self.0 {
-            peer.until_none(|channel| channel.is_held && channel.number.is_some())
+            peer.until_none(|channel| channel.is_paused && channel.number.is_some())
                 .await;
         }
     }
@@ -48,19 +48,19 @@ impl Hold {
     }
 }
 
-impl Drop for Hold {
+impl Drop for Pause {
     fn drop(&mut self) {
-        self.0.iter().for_each(Peer::end_hold);
+        self.0.iter().for_each(Peer::end_pause);
     }
 }
 
 impl Peer {
-    fn end_hold(self: &Arc<Self>) {
+    fn end_pause(self: &Arc<Self>) {
         let mut aftermath = Aftermath::default();
         let mut state = self.locked();
-        state.is_holding = false;
+        state.is_pausing = false;
         for slot in state.slots() {
-            state.channel(slot).is_held = false;
+            state.channel(slot).is_paused = false;
             state.serve_channel(slot, &self.config, &mut aftermath);
         }
         if !state.slot_of_number.is_empty() {
@@ -72,12 +72,12 @@ impl Peer {
 }
 
 impl State {
-    fn hold(&mut self) {
-        self.is_holding = true;
+    fn pause(&mut self) {
+        self.is_pausing = true;
         for channel in self.channels.values_mut() {
-            channel.is_held = channel.key.has_user_data();
+            channel.is_paused = channel.key.has_user_data();
         }
-        if self.close_all(|channel| channel.is_held) {
+        if self.close_all(|channel| channel.is_paused) {
             // New messages wait for the confirmations, so the route must notice a broken connection.
             self.silence.get_or_insert(0);
         }
