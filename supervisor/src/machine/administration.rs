@@ -95,7 +95,7 @@ impl<H, R: Reason> Machine<H, R> {
         if let Some(child) = self.visit(child) {
             child.forget_failures();
         }
-        self.lift_hold(child);
+        self.lift_exclusion(child);
         self.start(child, now);
     }
 
@@ -119,7 +119,7 @@ impl<H, R: Reason> Machine<H, R> {
             let is_stopped = is_serving && child.status() == Status::Stopped;
             let is_intended = child.spec.restart != Restart::Permanent
                 || child.has_declined
-                || self.is_held(key)
+                || self.is_excluded(key)
                 || self.is_finished_with(key);
             (is_stopped && !is_intended).then_some(child)
         })

@@ -86,7 +86,7 @@ impl<H, R: Reason> Machine<H, R> {
                 Some(Status::Starting) if !self.is_out_of_turn(child) => {
                     is_unreached = is_own_restart
                 }
-                Some(Status::Stopped) if is_unreached && !self.is_held(child) => {
+                Some(Status::Stopped) if is_unreached && !self.is_excluded(child) => {
                     self.command_drain(DrainCommand::CancelRestart { child })
                 }
                 _ => {}

@@ -75,7 +75,7 @@ impl<H, R: Reason> Machine<H, R> {
             next = self.children.earlier(key);
             let child = self.children.get(key);
             let would_fail = child.is_some_and(|child| child.has_failed_permanently);
-            if self.is_stopped(key) && !self.is_held(key) && !would_fail {
+            if self.is_stopped(key) && !self.is_excluded(key) && !would_fail {
                 self.await_group(key, now);
             }
         }

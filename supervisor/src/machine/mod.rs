@@ -28,7 +28,7 @@
 // - `together`: stopping or killing all children concurrently.
 // - `settling`: leaving a child stopped, and the automatic shutdown that may follow.
 // - `draining`: the order of intake, work in flight and the other children in every stop.
-// - `holding`: keeping a child stopped for a shutdown plan, or after an abort.
+// - `exclusion`: keeping a child stopped for a shutdown plan, or after an abort.
 // - `needs`: restarts that wait for a child's dependencies.
 // - `using`: the start order of children that use their siblings.
 // - `out_of_turn`: starts that must not wait for the current activity.
@@ -47,10 +47,10 @@ mod ending;
 mod endurance;
 mod event;
 mod exceeded;
+mod exclusion;
 mod extras;
 mod flags;
 mod groups;
-mod holding;
 mod intensity;
 #[cfg(debug_assertions)]
 mod invariants;
@@ -82,9 +82,9 @@ pub(crate) use draining::DrainCommand;
 pub(crate) use endurance::Crashes;
 pub use event::{CallId, Event, Request, Target};
 pub use exceeded::Exceeded;
+pub(crate) use exclusion::Exclusion;
 pub use extras::Extras;
 pub use flags::{Escalation, Flags};
-pub(crate) use holding::Hold;
 pub use intensity::{Intensity, Resolution};
 pub(crate) use needs::LOOK_EVERY;
 pub use reason::{ExitClass, Reason};

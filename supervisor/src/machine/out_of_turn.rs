@@ -44,7 +44,7 @@ impl<H, R: Reason> Machine<H, R> {
 
             // Such an exit restarts no group, and closes the address that the start may wait for.
             let is_last_exit = self.awaited_start().is_some() && self.has_final_exit(*key);
-            is_down && (!self.takes_siblings(*key) || is_last_exit) && !self.is_held(*key)
+            is_down && (!self.takes_siblings(*key) || is_last_exit) && !self.is_excluded(*key)
         };
         let dependencies = self.dependencies_of(user).into_iter();
         dependencies.filter(is_handled_alone).collect()

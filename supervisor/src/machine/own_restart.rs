@@ -61,7 +61,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Returns whether this child will be restarted after the supervisor exits with this cause.
     fn will_restart(&self, key: ChildKey, cause: &ExitCause<R>) -> bool {
         let is_specified = self.children.get(key).is_some_and(|c| c.is_specified);
-        self.is_restarted_after(cause) && is_specified && !self.is_held(key)
+        self.is_restarted_after(cause) && is_specified && !self.is_excluded(key)
     }
 
     /// Returns whether the supervisor will be restarted after it exits with this cause.

@@ -17,7 +17,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     fn start_all_from(&mut self, next: Option<ChildKey>, now: Duration) {
         let mut next = next;
-        while let Some(key) = next.filter(|key| self.is_held(*key)) {
+        while let Some(key) = next.filter(|key| self.is_excluded(*key)) {
             next = self.children.later(key);
             self.settle(key, Settles::Otherwise, now);
         }
@@ -40,7 +40,7 @@ impl<H, R: Reason> Machine<H, R> {
         let mut next = next;
         while let Some(key) = next
             && let Some(status) = self.children.get(key).map(|child| child.status())
-            && (status != Status::AwaitingGroup || self.is_held(key))
+            && (status != Status::AwaitingGroup || self.is_excluded(key))
         {
             next = self.children.later(key);
             if status == Status::AwaitingGroup {

@@ -219,7 +219,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
 
         // A plan is part of a shutdown, whose report names the children that get no restart.
-        let is_planned = self.is_held_by_plan(key);
+        let is_planned = self.is_excluded_by_plan(key);
         if is_planned && matches!(status, Status::Restarting | Status::AwaitingGroup) {
             self.command_drain(DrainCommand::CancelRestart { child: key });
         }

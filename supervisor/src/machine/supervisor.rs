@@ -9,7 +9,7 @@ use treewarden_base::random::Random;
 use super::children::Children;
 use super::command::TimerSubject;
 use super::draining::{Drain, DrainCommand, Intake};
-use super::holding::Holds;
+use super::exclusion::Exclusions;
 use super::intensity::RestartLog;
 use super::needs::Pause;
 use super::together::Together;
@@ -38,7 +38,7 @@ pub struct Machine<H, R> {
     removed: VecDeque<(ChildKey, Child<H, R>)>,
     pub(super) drain: Drain<R>,
     pub(super) together: Together,
-    pub(super) holds: Holds,
+    pub(super) exclusions: Exclusions,
     /// The children whose exit may yet restart their group, oldest first. Some may be outdated.
     pub(super) group_origins: Vec<ChildKey>,
     /// The first child of the group that has joined because its restart waits for a start.
@@ -188,7 +188,7 @@ impl<H, R: Reason> Machine<H, R> {
             removed: VecDeque::new(),
             drain: Drain::new(),
             together: Together::default(),
-            holds: Holds::default(),
+            exclusions: Exclusions::default(),
             group_origins: Vec::new(),
             delayed_group: None,
             has_released_child: false,
@@ -773,9 +773,9 @@ impl<H, R: Reason> Machine<H, R> {
     pub(super) fn remove_child(&mut self, key: ChildKey) {
         self.cancel_backoff(key);
         if let Some(child) = self.children.remove(key) {
-            // The supervisor's next incarnation restores a specified child, with its hold.
+            // The supervisor's next incarnation restores a specified child, with its exclusion.
             if !child.is_specified {
-                self.lift_hold(key);
+                self.lift_exclusion(key);
             }
             let restarts = child.restarts;
             let role = child.spec.role;

@@ -77,7 +77,7 @@ impl<H, R: Reason> Machine<H, R> {
 
     /// Restarts a child whose deleted dependency runs again, unless a shutdown has begun.
     pub(super) fn restart_after_deletion(&mut self, key: ChildKey, now: Duration) {
-        if self.stop_cause().is_none() && !self.is_held(key) {
+        if self.stop_cause().is_none() && !self.is_excluded(key) {
             self.restart_alone(key, now);
         }
     }

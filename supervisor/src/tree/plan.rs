@@ -23,7 +23,7 @@ use super::Tree;
 use crate::driver::SupervisorCell;
 use crate::error::SupervisorError;
 use crate::events::report::ShutdownReport;
-use crate::machine::{ChildKey, Hold};
+use crate::machine::{ChildKey, Exclusion};
 use crate::spawn::Serving;
 
 /// The runbook names this target, so it does not follow the path of the module.
@@ -171,8 +171,8 @@ impl ShutdownPlan {
     /// the rest. The tree then keeps running, without the children that the plan has stopped.
     pub async fn run(self, tree: &Tree) -> PlanReport {
         let _running = Running::on(&tree.cell);
-        let holder = Arc::new(());
-        let hold = Hold::While(Arc::downgrade(&holder));
+        let owner = Arc::new(());
+        let exclusion = Exclusion::While(Arc::downgrade(&owner));
 
         // A child may exit and be removed before its step, for example because of an earlier one.
         let steps = self.phases.iter().flat_map(|phase| &phase.steps);
@@ -182,12 +182,12 @@ impl ShutdownPlan {
 
         let mut phases = Vec::new();
         for phase in self.phases {
-            phases.push(phase.run(tree, &hold, &known).await);
+            phases.push(phase.run(tree, &exclusion, &known).await);
         }
         tree.cell.restart_grace_period();
 
         // The parent may restart a subtree at once, and that incarnation has all its children.
-        let _holder = tree.cell.is_root().then_some(holder);
+        let _owner = tree.cell.is_root().then_some(owner);
         PlanReport {
             phases,
             tree: tree.shutdown().await,
@@ -215,7 +215,12 @@ impl Phase {
     /// Runs the steps concurrently, until all have finished or the deadline has passed. The
     /// remaining steps are dropped on return. `known` has the children that existed when the plan
     /// began.
-    async fn run(self, tree: &Tree, hold: &Hold, known: &HashMap<Arc<str>, Known>) -> PhaseReport {
+    async fn run(
+        self,
+        tree: &Tree,
+        exclusion: &Exclusion,
+        known: &HashMap<Arc<str>, Known>,
+    ) -> PhaseReport {
         let began = Instant::now();
         let deadline = began + capped(self.deadline);
 
@@ -228,7 +233,7 @@ impl Phase {
             .map(|(position, (name, step))| async move {
                 let outcome = match step {
                     Step::Action(action) => run_action(Contained::new(action, name.clone())).await,
-                    Step::Child => stop_child(tree, &name, hold, known.get(&name)).await,
+                    Step::Child => stop_child(tree, &name, exclusion, known.get(&name)).await,
                 };
                 (position, name, outcome)
             })
@@ -279,10 +284,15 @@ async fn run_action(mut action: Contained<Action, Arc<str>>) -> Outcome {
     .await
 }
 
-async fn stop_child(tree: &Tree, path: &str, hold: &Hold, known: Option<&Known>) -> Outcome {
+async fn stop_child(
+    tree: &Tree,
+    path: &str,
+    exclusion: &Exclusion,
+    known: Option<&Known>,
+) -> Outcome {
     let stopped = match (tree.cell.locate(tree.below(path)), path.rsplit_once('/')) {
         (Some((cell, key)), _) => {
-            cell.core.locked().machine.hold(key, hold.clone());
+            cell.core.locked().machine.exclude(key, exclusion.clone());
             // After the plan of a subtree, its parent may start the servers again.
             if tree.cell.is_root() {
                 cell.core.locked().release_listeners(key);
@@ -314,7 +324,7 @@ async fn stop_child(tree: &Tree, path: &str, hold: &Hold, known: Option<&Known>)
     }
 }
 
-/// Stops a held child, and waits for its exit and its connections.
+/// Stops an excluded child, and waits for its exit and its connections.
 async fn terminate_and_wait(
     cell: Arc<SupervisorCell>,
     key: ChildKey,
@@ -326,8 +336,9 @@ async fn terminate_and_wait(
         return stopped;
     }
 
-    // A supervisor that is shutting down rejects the call, but stops the child anyway. The hold
-    // outlasts its restart. The next phase must still wait, because it may stop what the child uses.
+    // A supervisor that is shutting down rejects the call, but stops the child anyway. The
+    // exclusion outlasts its restart. The next phase must still wait, because it may stop what the
+    // child uses.
     let exited = child.supervisor.core.locked().exit_of(key);
     exited.await;
     tokio::select! {

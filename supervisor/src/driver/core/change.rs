@@ -153,7 +153,7 @@ impl Core {
                 }).ok(),
             };
             if let Some((removed, restored)) = key.zip(self.initial[index].1) {
-                self.machine.pass_hold(removed, restored);
+                self.machine.pass_exclusion(removed, restored);
             }
         }
         self.restore_order();

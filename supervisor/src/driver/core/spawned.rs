@@ -10,7 +10,7 @@ use treewarden_base::sync::MutexExt;
 use super::Core;
 use crate::driver::control::{Control, Wait};
 use crate::driver::{StopCause, SupervisorCell};
-use crate::machine::{CallId, ChildKey, ChildRole, Event, ExitCause, Hold, Request, Target};
+use crate::machine::{CallId, ChildKey, ChildRole, Event, Exclusion, ExitCause, Request, Target};
 use crate::spawn::Serving;
 
 impl Core {
@@ -189,7 +189,7 @@ impl Core {
             if let Some(server) = control.serving.get() {
                 self.stop_connections(cell, server);
             }
-            self.machine.hold(key, Hold::Permanent);
+            self.machine.exclude(key, Exclusion::Permanent);
             let call = self.detached_call(Request::TerminateChild(Target::Key(key)));
             self.machine.handle(call, self.now());
         }
