@@ -9,7 +9,7 @@
 //! | [`guest`] | many lightweight actors inside one actor |
 //! | [`injection`] | fault injection for messages |
 //! | [`Root`], [`RootAttachment`] | trees in the snapshots and the shutdown of a system |
-//! | [`HeldRoots`] | cluster nodes that outlive the trees of a program |
+//! | [`RetainedRoots`] | cluster nodes that outlive the trees of a program |
 //! | [`Attendance`], [`QueueStatus`] | jobs that a stop leaves in a work queue |
 //! | [`DrainGuard`] | remote senders that a drain waits for |
 //! | [`noting_drains`] | retries that outlast the drain of an actor |
@@ -44,7 +44,7 @@ pub use crate::{
     },
     mailbox::Standing,
     patterns::work::Attendance,
-    system::{HeldRoots, Root, RootAttachment, heap::merge_freed_blocks},
+    system::{RetainedRoots, Root, RootAttachment, heap::merge_freed_blocks},
 };
 
 #[cfg(feature = "wire")]

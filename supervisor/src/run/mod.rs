@@ -18,7 +18,7 @@ use std::{
 use futures_util::future::{FusedFuture, FutureExt};
 use tokio::task_local;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::{ExitReason, Failure, plumbing::HeldRoots};
+use treewarden_runtime::{ExitReason, Failure, plumbing::RetainedRoots};
 
 pub use self::signal::{Signal, terminated};
 use crate::error::{StartError, SupervisorError};
@@ -42,7 +42,7 @@ pub(crate) fn begins(tree: &Tree) {
     // The tree may own the last handle of a node that was started before `run`. Once a tree runs,
     // a node may belong to one of its children instead, and must release its port at a restart.
     let is_first = BEGUN.try_with(|begun| begun.locked().is_empty()) == Ok(true);
-    if is_first && let Some(nodes) = HeldRoots::current() {
+    if is_first && let Some(nodes) = RetainedRoots::current() {
         nodes.add_from(tree.system());
     }
 
@@ -195,10 +195,10 @@ async fn until_the_end<T>(
 where
     T: Into<Option<Tree>>,
 {
-    // While `start` runs, `begun` collects the trees that it starts, and `nodes` holds the roots
+    // While `start` runs, `begun` collects the trees that it starts, and `nodes` retains the roots
     // that it attaches to a system. `stop` shuts both down.
     let begun: Arc<Mutex<Vec<Begun>>> = Arc::default();
-    let nodes = HeldRoots::default();
+    let nodes = RetainedRoots::default();
     let start = nodes.during(start);
 
     // The same future covers the start and the run, so no signal is lost between them.
@@ -257,7 +257,7 @@ where
 /// Stops the trees in reverse order and then the nodes, or kills the trees at the second signal.
 async fn stop(
     trees: &[Tree],
-    nodes: &HeldRoots,
+    nodes: &RetainedRoots,
     second_signal: impl Future<Output = io::Result<()>>,
 ) -> End {
     let in_order = async {

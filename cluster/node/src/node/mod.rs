@@ -122,8 +122,8 @@ struct Inner {
     /// The health that the node was started with.
     initial_health_percent: u8,
     /// Whether `supervisor::run` keeps this node running, and will shut it down.
-    is_held: AtomicBool,
-    /// Keeps a held node attached to its system after its handle was dropped.
+    is_retained: AtomicBool,
+    /// Keeps a retained node attached to its system after its handle was dropped.
     attachment: OnceLock<RootAttachment>,
     directory: Arc<Directory>,
     topics: Arc<Hub>,
@@ -531,8 +531,8 @@ impl Inner {
 }
 
 impl Root for Inner {
-    fn hold(&self) -> bool {
-        !self.is_stopped_by_owner && !self.is_held.swap(true, Ordering::SeqCst)
+    fn retain(&self) -> bool {
+        !self.is_stopped_by_owner && !self.is_retained.swap(true, Ordering::SeqCst)
     }
 
     fn failed(&self) -> Pin<Box<dyn Future<Output = Failure> + Send + '_>> {

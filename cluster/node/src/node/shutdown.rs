@@ -15,7 +15,7 @@ const ASK_TIME_MAX: Duration = Duration::from_secs(5);
 
 impl Drop for Node {
     fn drop(&mut self) {
-        if self.inner.is_held.load(Ordering::SeqCst) {
+        if self.inner.is_retained.load(Ordering::SeqCst) {
             if let Some(attachment) = self.attachment.take() {
                 self.inner.attachment.get_or_init(|| attachment);
             }

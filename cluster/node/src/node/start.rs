@@ -158,7 +158,7 @@ impl Node {
             is_secondary,
             is_stopped_by_owner,
             initial_health_percent,
-            is_held: AtomicBool::new(false),
+            is_retained: AtomicBool::new(false),
             attachment: OnceLock::new(),
             directory: directory.clone(),
             topics,

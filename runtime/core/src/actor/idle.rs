@@ -37,7 +37,7 @@ const SWEPT_AT_ONCE: usize = 256;
 /// The length below which a shard keeps the entries of ended addresses until the next sweep.
 const PURGED_FROM: usize = 32;
 
-/// The memory holders of one system that may have memory to free.
+/// The memory owners of one system that may have memory to free.
 #[derive(Default)]
 pub(crate) struct IdleList {
     shards: [Shard; SHARDS],
@@ -60,27 +60,27 @@ struct Entries {
 }
 
 struct Listed {
-    holder: Weak<dyn MemoryHolder>,
+    owner: Weak<dyn MemoryOwner>,
     /// How many messages had been handled at the last sweep.
     handled: u64,
 }
 
 /// An owner of memory that may no longer be needed.
-pub(crate) trait MemoryHolder: Send + Sync {
-    /// Returns a number that spreads the holders over the shards.
+pub(crate) trait MemoryOwner: Send + Sync {
+    /// Returns a number that spreads the owners over the shards.
     fn spread(&self) -> u64 {
         0
     }
-    /// Returns a count of activity. The holder is idle if it is unchanged since the last sweep.
+    /// Returns a count of activity. The owner is idle if it is unchanged since the last sweep.
     fn handled(&self) -> u64;
-    /// Records that the holder has left the list. It rejoins when it next holds memory.
+    /// Records that the owner has left the list. It rejoins when it next holds memory.
     fn leave_list(&self);
     /// Frees memory. Returns `false` if more remains, in which case the sweeper yields and calls it
     /// again.
     fn trim(&self) -> bool;
 }
 
-impl<M: Send + 'static> MemoryHolder for Cell<M> {
+impl<M: Send + 'static> MemoryOwner for Cell<M> {
     fn spread(&self) -> u64 {
         self.core.id.get()
     }
@@ -112,15 +112,15 @@ impl<M: Send + 'static> Cell<M> {
 }
 
 impl IdleList {
-    /// Adds a holder, which must not be listed already. If no sweeper is running and there is no
-    /// tokio runtime to start one, the holder stays unlisted.
-    pub(crate) fn add<H: MemoryHolder + 'static>(self: &Arc<Self>, holder: &Arc<H>) {
+    /// Adds an owner, which must not be listed already. If no sweeper is running and there is no
+    /// tokio runtime to start one, the owner stays unlisted.
+    pub(crate) fn add<H: MemoryOwner + 'static>(self: &Arc<Self>, owner: &Arc<H>) {
         let listed = Listed {
-            holder: Arc::downgrade(holder) as Weak<dyn MemoryHolder>,
-            handled: holder.handled(),
+            owner: Arc::downgrade(owner) as Weak<dyn MemoryOwner>,
+            handled: owner.handled(),
         };
-        if !self.insert(holder.spread(), listed) {
-            holder.leave_list();
+        if !self.insert(owner.spread(), listed) {
+            owner.leave_list();
         }
     }
 
@@ -157,8 +157,7 @@ impl IdleList {
 impl Entries {
     fn push(&mut self, listed: Listed) {
         if self.listed.len() >= PURGED_FROM.max(2 * self.purged_len) {
-            self.listed
-                .retain(|listed| listed.holder.strong_count() > 0);
+            self.listed.retain(|listed| listed.owner.strong_count() > 0);
             self.purged_len = self.listed.len();
         }
         self.listed.push(listed);
@@ -181,7 +180,7 @@ impl Entries {
 }
 
 impl Shard {
-    /// Trims and unlists the idle holders. The lock is not held meanwhile, because waking runs the
+    /// Trims and unlists the idle owners. The lock is not held meanwhile, because waking runs the
     /// executor's code, and this task may hold the last reference to an address.
     async fn sweep(&self) {
         self.0.locked().begin_sweep();
@@ -193,8 +192,8 @@ impl Shard {
             slice.retain_mut(|listed| listed.is_active(&mut idle));
             self.keep(slice);
 
-            for holder in idle {
-                while !holder.trim() {
+            for owner in idle {
+                while !owner.trim() {
                     tokio::task::yield_now().await;
                 }
             }
@@ -213,23 +212,23 @@ impl Shard {
 }
 
 impl Listed {
-    /// Returns whether the holder was active since the last sweep. An idle one leaves the list, and
+    /// Returns whether the owner was active since the last sweep. An idle one leaves the list, and
     /// is added to `idle`.
-    fn is_active(&mut self, idle: &mut Vec<Arc<dyn MemoryHolder>>) -> bool {
-        let Some(holder) = self.holder.upgrade() else {
+    fn is_active(&mut self, idle: &mut Vec<Arc<dyn MemoryOwner>>) -> bool {
+        let Some(owner) = self.owner.upgrade() else {
             return false;
         };
-        let handled = holder.handled();
+        let handled = owner.handled();
         let is_active = std::mem::replace(&mut self.handled, handled) != handled;
         if !is_active {
-            holder.leave_list();
-            idle.push(holder);
+            owner.leave_list();
+            idle.push(owner);
         }
         is_active
     }
 }
 
-/// The sweeper task. If its runtime is dropped, the next holder that is added starts a new task.
+/// The sweeper task. If its runtime is dropped, the next owner that is added starts a new task.
 struct Sweeper {
     list: Weak<IdleList>,
 }
@@ -257,7 +256,7 @@ impl Sweeper {
             return true;
         }
 
-        // A holder that was added since the check may still have seen the flag.
+        // An owner that was added since the check may still have seen the flag.
         list.is_swept.store(false, Ordering::SeqCst);
         let goes_on = !list.is_empty() && !list.is_swept.swap(true, Ordering::SeqCst);
         if !goes_on {
@@ -293,7 +292,7 @@ mod tests {
 
     struct IsListed(AtomicBool);
 
-    impl MemoryHolder for IsListed {
+    impl MemoryOwner for IsListed {
         fn handled(&self) -> u64 {
             0
         }
@@ -327,11 +326,11 @@ mod tests {
     }
 
     #[test]
-    fn holder_stays_unlisted_without_a_runtime() {
+    fn owner_stays_unlisted_without_a_runtime() {
         let system = System::new("test");
-        let holder = Arc::new(IsListed(AtomicBool::new(true)));
-        system.idle_list().add(&holder);
-        assert!(!holder.0.load(Ordering::SeqCst));
+        let owner = Arc::new(IsListed(AtomicBool::new(true)));
+        system.idle_list().add(&owner);
+        assert!(!owner.0.load(Ordering::SeqCst));
         assert!(system.idle_list().is_empty());
     }
 
@@ -369,18 +368,18 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn sweep_of_many_holders_yields_to_other_tasks() {
+    async fn sweep_of_many_owners_yields_to_other_tasks() {
         let list = Arc::<IdleList>::default();
-        let holders: Vec<_> = (0..10 * SWEPT_AT_ONCE)
+        let owners: Vec<_> = (0..10 * SWEPT_AT_ONCE)
             .map(|_| Arc::new(IsListed(AtomicBool::new(true))))
             .collect();
-        holders.iter().for_each(|holder| list.add(holder));
+        owners.iter().for_each(|owner| list.add(owner));
 
         let mut sweep = std::pin::pin!(list.shards[0].sweep());
         let mut cx = std::task::Context::from_waker(std::task::Waker::noop());
         for slices in 1..=10 {
             assert!(sweep.as_mut().poll(&mut cx).is_pending());
-            let swept = holders.iter().filter(|it| !it.0.load(Ordering::SeqCst));
+            let swept = owners.iter().filter(|it| !it.0.load(Ordering::SeqCst));
             assert_eq!(swept.count(), slices * SWEPT_AT_ONCE);
         }
         assert!(sweep.poll(&mut cx).is_ready() && list.is_empty());

@@ -5,7 +5,7 @@
 //! | `builder` | configuration and creation |
 //! | `spawn` | spawning actors |
 //! | `coop_budget` | which task runs after an actor's poll |
-//! | `root`, `roots/`, `held` | the roots that snapshots and the shutdown cover |
+//! | `root`, `roots/`, `retained` | the roots that snapshots and the shutdown cover |
 //! | `registry`, `groups`, `topics` | actors, groups and topics by name |
 //! | `monitoring` | emitting events and reading the configuration |
 
@@ -13,9 +13,9 @@ mod builder;
 mod coop_budget;
 pub(crate) mod groups;
 pub(crate) mod heap;
-mod held;
 mod monitoring;
 pub(crate) mod registry;
+mod retained;
 mod root;
 pub(crate) mod roots;
 mod spawn;
@@ -54,7 +54,7 @@ use crate::{
 };
 
 pub use builder::SystemBuilder;
-pub use held::HeldRoots;
+pub use retained::RetainedRoots;
 pub use root::{Root, RootAttachment};
 pub(crate) use spawn::task_of;
 pub use spawn::{Dispatcher, SpawnError, SpawnOptions};
@@ -331,7 +331,7 @@ impl System {
         &self.inner.deadlock_detector
     }
 
-    /// Returns the list of holders that may have memory to free.
+    /// Returns the list of owners that may have memory to free.
     pub(crate) fn idle_list(&self) -> &Arc<IdleList> {
         &self.inner.idle
     }

@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use super::{HeldRoots, System};
+use super::{RetainedRoots, System};
 use crate::{
     Failure,
     actor::{
@@ -36,9 +36,9 @@ pub trait Root: Inspect {
     fn shutdown(&self) -> Pin<Box<dyn Future<Output = ()> + Send + '_>>;
 
     /// Asks the root to keep running without its handles, because the caller will shut it down after
-    /// the program's trees. Returns `false` if the root declines, or is already held.
+    /// the program's trees. Returns `false` if the root declines, or is already retained.
     #[doc(hidden)]
-    fn hold(&self) -> bool {
+    fn retain(&self) -> bool {
         false
     }
 
@@ -49,7 +49,7 @@ pub trait Root: Inspect {
         false
     }
 
-    /// Resolves if a held root has failed permanently, so that the program must end.
+    /// Resolves if a retained root has failed permanently, so that the program must end.
     #[doc(hidden)]
     fn failed(&self) -> Pin<Box<dyn Future<Output = Failure> + Send + '_>> {
         Box::pin(std::future::pending())
@@ -120,10 +120,10 @@ impl System {
     /// This is for implementing supervisors.
     #[doc(hidden)]
     pub fn attach_root(&self, root: Weak<dyn Root>) -> RootAttachment {
-        if let Some(held) = HeldRoots::current()
+        if let Some(retained) = RetainedRoots::current()
             && let Some(root) = root.upgrade()
         {
-            held.offer(root);
+            retained.offer(root);
         }
 
         let number = self.inner.ids.next();

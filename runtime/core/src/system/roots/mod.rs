@@ -31,7 +31,7 @@ use treewarden_base::sync::MutexExt;
 
 use self::index::{Index, Wanted};
 use crate::{
-    actor::idle::MemoryHolder,
+    actor::idle::MemoryOwner,
     mailbox::ByClass,
     monitoring::snapshot::{Totals, TotalsByGroup},
     system::Root,
@@ -281,7 +281,7 @@ impl RootTable {
 }
 
 /// The allocations of ended addresses are freed at the next sweep, regardless of recent activity.
-impl MemoryHolder for Roots {
+impl MemoryOwner for Roots {
     fn handled(&self) -> u64 {
         0
     }

@@ -12,27 +12,27 @@ use super::{Root, System};
 use crate::Failure;
 
 tokio::task_local! {
-    static STARTING: HeldRoots;
+    static STARTING: RetainedRoots;
 }
 
-/// The roots that have agreed to be [held](Root::hold) by a program, oldest first.
+/// The roots that have agreed to be [retained](Root::retain) by a program, oldest first.
 #[derive(Clone, Default)]
-pub struct HeldRoots(Arc<Mutex<Vec<Arc<dyn Root>>>>);
+pub struct RetainedRoots(Arc<Mutex<Vec<Arc<dyn Root>>>>);
 
-impl HeldRoots {
-    /// Runs the start of a program, and holds the roots that it attaches to any system.
+impl RetainedRoots {
+    /// Runs the start of a program, and retains the roots that it attaches to any system.
     pub fn during<F: Future>(&self, start: F) -> impl Future<Output = F::Output> + use<F> {
         STARTING.scope(self.clone(), start)
     }
 
-    /// Holds the roots that are attached to this system now.
+    /// Retains the roots that are attached to this system now.
     pub fn add_from(&self, system: &System) {
         for root in system.inner.roots.all() {
             self.offer(root);
         }
     }
 
-    /// Resolves when one of the roots that are held now has [failed](Root::failed).
+    /// Resolves when one of the roots that are retained now has [failed](Root::failed).
     pub async fn failed(&self) -> Failure {
         let roots = self.0.locked().clone();
         let mut failures: Vec<_> = roots.iter().map(|root| root.failed()).collect();
@@ -57,14 +57,14 @@ impl HeldRoots {
     }
 
     pub(super) fn offer(&self, root: Arc<dyn Root>) {
-        if root.hold() {
+        if root.retain() {
             self.0.locked().push(root);
         }
     }
 }
 
-impl std::fmt::Debug for HeldRoots {
+impl std::fmt::Debug for RetainedRoots {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("HeldRoots").finish_non_exhaustive()
+        f.debug_struct("RetainedRoots").finish_non_exhaustive()
     }
 }
