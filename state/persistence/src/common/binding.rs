@@ -23,7 +23,7 @@ pub(crate) struct Binding {
     pub(crate) recent: Option<Box<Mutex<Recent>>>,
     /// The cache that keeps the journal in memory for this handle. A binding must therefore
     /// not be dropped while the cache is locked.
-    pub(crate) held_in: OnceLock<Weak<dyn JournalCache>>,
+    pub(crate) acquired_from: OnceLock<Weak<dyn JournalCache>>,
     pub(crate) is_loaded: AtomicBool,
 }
 
@@ -41,7 +41,7 @@ impl Binding {
             name,
             seen: AtomicU64::new(0),
             recent,
-            held_in: OnceLock::new(),
+            acquired_from: OnceLock::new(),
             is_loaded: AtomicBool::new(false),
         })
     }
@@ -60,7 +60,7 @@ impl Binding {
 
 impl Drop for Binding {
     fn drop(&mut self) {
-        if let Some(cache) = self.held_in.get().and_then(Weak::upgrade) {
+        if let Some(cache) = self.acquired_from.get().and_then(Weak::upgrade) {
             cache.release(&self.name);
         }
     }

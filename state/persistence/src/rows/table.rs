@@ -1,7 +1,7 @@
 //! [`Table`]: what the readers and the writer of a store share.
 //!
-//! A journal's head is in memory while a handle holds it, or always if the journal is resident. A
-//! handle holds the name before it reads the head, and the writer loads a head before it changes
+//! A journal's head is in memory while a handle uses it, or always if the journal is resident. A
+//! handle acquires the name before it reads the head, and the writer loads a head before it changes
 //! it. So if a head is still missing when a read returns, the result of that read is current.
 //!
 //! Lock order: the heads, and then the index, which has only the position and the segments.
@@ -54,7 +54,7 @@ pub(crate) struct Table {
 #[derive(Default)]
 pub(super) struct Heads {
     resident: BTreeMap<Arc<str>, Head>,
-    held: HashMap<Arc<str>, Held>,
+    in_use: HashMap<Arc<str>, InUse>,
     names: Names,
     /// It changes together with the head of its journal.
     pub(super) gathered: Gathered,
@@ -68,8 +68,8 @@ pub(super) struct Heads {
 }
 
 #[derive(Default)]
-struct Held {
-    holders: u32,
+struct InUse {
+    handles: u32,
     is_loaded: bool,
     head: Option<Box<Head>>,
 }
@@ -105,7 +105,7 @@ impl Heads {
         if is_resident(name) {
             self.resident.get(name).copied()
         } else {
-            self.held.get(name)?.head.as_deref().copied()
+            self.in_use.get(name)?.head.as_deref().copied()
         }
     }
 
@@ -117,8 +117,8 @@ impl Heads {
             };
             return;
         }
-        let replace = |held: &mut Held| std::mem::replace(&mut held.head, head.map(Box::new));
-        let previous = self.held.get_mut(name).and_then(replace);
+        let replace = |usage: &mut InUse| std::mem::replace(&mut usage.head, head.map(Box::new));
+        let previous = self.in_use.get_mut(name).and_then(replace);
 
         // One commit can erase a journal and create another with its name. A running pass visits
         // neither of them, so the number decides whether a journal is new.
@@ -139,7 +139,7 @@ impl Table {
         let heads = self.heads.locked();
         (
             self.integrity.journals() as usize,
-            heads.resident.len() + heads.held.len(),
+            heads.resident.len() + heads.in_use.len(),
         )
     }
 
@@ -152,16 +152,21 @@ impl Table {
         listed.map(|(name, _)| name.clone()).collect()
     }
 
-    /// Makes a handle hold its journal, and returns whether the journal is loaded.
-    pub(crate) fn hold(self: &Arc<Self>, binding: &Binding) -> bool {
+    /// Makes a handle acquire its journal, and returns whether the journal is loaded.
+    pub(crate) fn acquire(self: &Arc<Self>, binding: &Binding) -> bool {
         if binding.is_loaded.load(Acquire) {
             return true;
         }
         if !is_resident(&binding.name) {
             let mut heads = self.heads.locked();
-            let held = heads.held.entry(binding.name.clone()).or_default();
-            held.holders += u32::from(binding.held_in.set(Arc::<Self>::downgrade(self)).is_ok());
-            if !held.is_loaded {
+            let usage = heads.in_use.entry(binding.name.clone()).or_default();
+            usage.handles += u32::from(
+                binding
+                    .acquired_from
+                    .set(Arc::<Self>::downgrade(self))
+                    .is_ok(),
+            );
+            if !usage.is_loaded {
                 return false;
             }
         }
@@ -174,7 +179,7 @@ impl Table {
         self: &Arc<Self>,
         mut bindings: Vec<&Binding>,
     ) -> Result<(), StorageError> {
-        bindings.retain(|binding| !self.hold(binding));
+        bindings.retain(|binding| !self.acquire(binding));
         for bindings in bindings.chunks(shortcuts::sized(LOADED_MAX)) {
             let names = bindings
                 .iter()
@@ -204,9 +209,9 @@ impl Table {
             .collect();
         let mut heads = self.heads.locked();
         for Binding { name, .. } in bindings {
-            if let Some(held) = heads.held.get_mut(name).filter(|held| !held.is_loaded) {
-                held.is_loaded = true;
-                held.head = found.get(name).copied().map(Box::new);
+            if let Some(usage) = heads.in_use.get_mut(name).filter(|usage| !usage.is_loaded) {
+                usage.is_loaded = true;
+                usage.head = found.get(name).copied().map(Box::new);
             }
         }
     }
@@ -263,9 +268,9 @@ impl Table {
         shared: &dyn StoreState,
         binding: &Binding,
     ) -> Result<Option<Fetched>, StorageError> {
-        // `hold` returns whether the journal is loaded already. `verify_absence` is a check that
+        // `acquire` returns whether the journal is loaded already. `verify_absence` is a check that
         // runs only in simulations.
-        if self.hold(binding) {
+        if self.acquire(binding) {
             self.verify_absence(shared, &binding.name);
             return Ok(None);
         }
@@ -332,9 +337,9 @@ impl Table {
 
 impl JournalCache for Table {
     fn release(&self, name: &str) {
-        let all = &mut self.heads.locked().held;
+        let all = &mut self.heads.locked().in_use;
         match all.get_mut(name) {
-            Some(held) if held.holders > 1 => held.holders -= 1,
+            Some(usage) if usage.handles > 1 => usage.handles -= 1,
             _ => drop(all.remove(name)),
         }
         if all.len().max(8) < all.capacity() / 8 {

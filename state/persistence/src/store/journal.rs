@@ -156,7 +156,7 @@ impl Journal {
     pub(crate) fn try_load(&self) -> bool {
         let shared = &self.store.inner.shared;
         match &shared.rows {
-            Some(table) => table.hold(&self.binding),
+            Some(table) => table.acquire(&self.binding),
             None => shared.try_load(&self.binding),
         }
     }

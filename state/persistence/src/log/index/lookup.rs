@@ -59,8 +59,11 @@ impl Shared {
         let name = &binding.name;
         let files = (!is_resident(name)).then(|| {
             let mut index = self.index();
-            let is_first = binding.held_in.set(Arc::<Self>::downgrade(self)).is_ok();
-            index.hold(name, is_first.into())
+            let is_first = binding
+                .acquired_from
+                .set(Arc::<Self>::downgrade(self))
+                .is_ok();
+            index.acquire(name, is_first.into())
         });
         if let Some(files) = files.flatten() {
             let found = Box::pin(files.on_miss(on_miss).named(name)).await?;

@@ -1,7 +1,7 @@
 //! Decides which journals are in memory. Sans-I/O.
 //!
 //! - A journal is in memory while it is resident, has changed since the last checkpoint, or its
-//!   name is *held* by a handle. Any other journal is only in the files.
+//!   name is *in use* by a handle. Any other journal is only in the files.
 //! - Memory hides the files. A deletion leaves a tombstone in memory until the next checkpoint.
 //! - Only the writer changes journals and replaces the files. Readers load and evict unchanged
 //!   journals.
@@ -34,7 +34,7 @@ pub(crate) struct Paging {
     /// members of all groups.
     pub(crate) usage: Usage,
     pub(super) evicted: usize,
-    held: HashMap<Arc<str>, Held>,
+    in_use: HashMap<Arc<str>, InUse>,
     pub(super) erased: BTreeSet<u64>,
     pub(super) erased_names: BTreeSet<Arc<str>>,
     opened_groups: Vec<Vec<u8>>,
@@ -43,7 +43,7 @@ pub(crate) struct Paging {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Held {
+struct InUse {
     handles: u32,
     /// Whether the journal is in memory if it exists.
     is_loaded: bool,
@@ -55,7 +55,7 @@ pub(super) enum Change {
     #[default]
     None,
     /// A checkpoint would not free it, so it does not cause one.
-    Held,
+    Uncounted,
     /// It is included in [`Paging::changed_bytes`].
     Counted,
 }
@@ -84,14 +84,14 @@ fn weight(journal: &Journal) -> usize {
 
 impl Paging {
     fn keeps(&self, name: &str) -> bool {
-        is_resident(name) || self.held.contains_key(name)
+        is_resident(name) || self.in_use.contains_key(name)
     }
 
     /// Records that a journal is about to change.
     #[inline]
     pub(super) fn change(&mut self, journal: &mut Journal) {
         if journal.change == Change::None {
-            journal.change = Change::Held;
+            journal.change = Change::Uncounted;
             if !self.keeps(&journal.name) {
                 self.count(journal);
             }
@@ -155,22 +155,26 @@ impl Index {
 
     /// Adds handles to a name. Returns the files if the name must be looked up in them. The
     /// journal is not evicted from now on, so the result of that lookup cannot become stale unseen.
-    pub(super) fn hold(&mut self, name: &Arc<str>, handles: u32) -> Option<Files> {
+    pub(super) fn acquire(&mut self, name: &Arc<str>, handles: u32) -> Option<Files> {
         let is_known = !self.has_files() || self.hides(name);
-        let held = self.paging.held.entry(name.clone()).or_default();
-        held.handles += handles;
-        held.is_loaded |= is_known;
+        let entry = self.paging.in_use.entry(name.clone()).or_default();
+        entry.handles += handles;
+        entry.is_loaded |= is_known;
         self.paging
             .files
             .as_ref()
-            .filter(|_| !held.is_loaded)
+            .filter(|_| !entry.is_loaded)
             .cloned()
     }
 
-    /// Takes the result of the lookup of a held name, unless another task was faster.
+    /// Takes the result of the lookup of a name in use, unless another task was faster.
     pub(super) fn looked_up(&mut self, name: &str, found: Option<(u64, Journal)>) {
-        let held = self.paging.held.get_mut(name).expect("the caller holds it");
-        if !std::mem::replace(&mut held.is_loaded, true)
+        let entry = self
+            .paging
+            .in_use
+            .get_mut(name)
+            .expect("the caller has acquired it");
+        if !std::mem::replace(&mut entry.is_loaded, true)
             && let Some((number, journal)) = found
         {
             self.load(number, journal);
@@ -180,14 +184,17 @@ impl Index {
     /// Removes a handle from a name.
     pub(crate) fn release(&mut self, name: &str) {
         let paging = &mut self.paging;
-        let held = paging.held.get_mut(name).expect("the caller holds it");
-        held.handles -= 1;
-        if held.handles > 0 {
+        let entry = paging
+            .in_use
+            .get_mut(name)
+            .expect("the caller has acquired it");
+        entry.handles -= 1;
+        if entry.handles > 0 {
             return;
         }
-        paging.held.remove(name);
-        if paging.held.capacity() > 8 * paging.held.len().max(8) {
-            paging.held.shrink_to_fit();
+        paging.in_use.remove(name);
+        if paging.in_use.capacity() > 8 * paging.in_use.len().max(8) {
+            paging.in_use.shrink_to_fit();
         }
         let Some(&number) = self.numbers.get(name) else {
             return;
@@ -195,7 +202,7 @@ impl Index {
         let journal = self.journals.get_mut(number).expect("it has a name");
         match journal.change {
             Change::None => self.evict(number),
-            Change::Held => paging.count(journal),
+            Change::Uncounted => paging.count(journal),
             Change::Counted => {}
         }
     }
