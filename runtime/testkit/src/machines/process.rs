@@ -41,11 +41,11 @@ pub fn now() -> Duration {
 pub struct Process {
     /// `None` only during the drop.
     runtime: Option<Runtime>,
-    host: Arc<Host>,
+    os: Arc<OperatingSystem>,
 }
 
 /// The operating system of a process.
-struct Host {
+struct OperatingSystem {
     network: Arc<Network>,
     ip: IpAddr,
     /// The start of the process on its runtime's clock.
@@ -63,7 +63,7 @@ impl Process {
         builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&seed.to_le_bytes()));
         let runtime = builder.enable_time().start_paused(true).build().unwrap();
 
-        let host = Host {
+        let os = OperatingSystem {
             network: network.clone(),
             ip,
             origin: runtime.block_on(async { Instant::now() }),
@@ -73,13 +73,13 @@ impl Process {
         };
         Self {
             runtime: Some(runtime),
-            host: Arc::new(host),
+            os: Arc::new(os),
         }
     }
 
     /// Runs a future in this process. No other process runs in the meantime.
     pub fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
-        let _entered = env::enter(self.host.clone());
+        let _entered = env::enter(self.os.clone());
 
         // Without the erased type, each test would compile tokio's scheduler again.
         let mut output = None;
@@ -101,7 +101,7 @@ impl Process {
         end: Duration,
         poll: &mut dyn FnMut(&mut Context<'_>),
     ) {
-        let instant = |time: Duration| self.host.origin + (time - self.host.started_at);
+        let instant = |time: Duration| self.os.origin + (time - self.os.started_at);
         self.block_on(async {
             let missed = instant(start) - Instant::now();
             if !missed.is_zero() {
@@ -123,19 +123,19 @@ impl Drop for Process {
         let runtime = self.runtime.take().unwrap();
         let handle = runtime.handle().clone();
         let _runtime = handle.enter();
-        let _entered = env::enter(self.host.clone());
+        let _entered = env::enter(self.os.clone());
 
         // The sockets close first, so that destructors cannot send anything.
-        self.host.network.close_all(self.host.ip);
+        self.os.network.close_all(self.os.ip);
         runtime.shutdown_background();
-        self.host.statics.clear();
+        self.os.statics.clear();
     }
 }
 
 const NEVER_BLOCKS: &str = "a simulated node of plain actors cannot block a thread";
 const SHARES_NO_HANDLES: &str = "the handles of a simulated node work only on that node";
 
-impl env::Process for Host {
+impl env::Process for OperatingSystem {
     fn now(&self) -> std::time::Instant {
         Instant::now().into_std()
     }
