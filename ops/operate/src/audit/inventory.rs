@@ -40,7 +40,7 @@ pub(crate) struct Inventory {
     pub(super) loads: Vec<Load>,
     pub(super) reports: Vec<Reports>,
     pub(super) deployment: Option<Deployment>,
-    /// The addresses of dashboards that other machines can read without a token.
+    /// The addresses of dashboards that other machines can reach without TLS.
     pub(super) public_dashboards: Vec<String>,
 }
 

@@ -38,7 +38,7 @@ pub(super) fn short_grace(inventory: &Inventory) -> Found {
 
 pub(super) fn open_dashboard(inventory: &Inventory) -> Found {
     let found = inventory.public_dashboards.iter().map(|address| {
-        let reason = format!("it listens on {address} and requires no token for reads");
+        let reason = format!("it listens on {address} without TLS");
         ("dashboard".into(), reason)
     });
     found.collect()
