@@ -15,5 +15,5 @@ USER 65532:65532
 # The loopback of a container can't be reached from outside.
 ENV TREEWARDEN__LISTEN=0.0.0.0:8080 TREEWARDEN__OPERATE=0.0.0.0:9464
 EXPOSE 8080 9464 7946/tcp 7946/udp
-# The list form lets the service itself get SIGTERM. Give it time to stop: docker stop -t 60
+# The list form lets the service itself get SIGTERM. Give it time to stop: docker stop -t 120
 ENTRYPOINT ["my-service"]
