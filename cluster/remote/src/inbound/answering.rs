@@ -15,7 +15,7 @@ use treewarden_runtime::{
 
 use super::{
     LinkEnvironment,
-    channel::{hold_dropped, is_holding_dropped, verdict_over},
+    channel::{defer_dropped, is_deferring_dropped, verdict_over},
     deliveries::Deliveries,
     exposed::Exposures,
     receipts::Awaited,
@@ -221,8 +221,8 @@ impl Import for Answering {
             // The ask counts as pending until its reply is queued for the link.
             let in_hand = in_hand;
             match myself.upgrade() {
-                Some(answering) if answer.is_err() && is_holding_dropped() => {
-                    hold_dropped(Box::new(move || answering.answer(number, answer)));
+                Some(answering) if answer.is_err() && is_deferring_dropped() => {
+                    defer_dropped(Box::new(move || answering.answer(number, answer)));
                 }
                 Some(answering) => answering.answer(number, answer),
                 None if answer.is_ok() => in_hand.counters().add(LinkCount::RepliesUnsent, 1),

@@ -171,7 +171,7 @@ async fn flow<M, S>(
         // Yield cooperatively, because the stream and the mailbox may both always be ready. A detach
         // can end this task at any yield, so the task holds no item here.
         consume_budget().await;
-        gate.wait_while_held().await;
+        gate.wait_while_suspended().await;
         let Some(Read { item, unhandled }) = next_item(stream.as_mut(), to, gate).await else {
             return;
         };

@@ -1,7 +1,7 @@
 //! Runs the decoder of a message, which is user code.
 //!
 //! A decoder that fails drops the replies that it has already decoded. Their asks must end with the
-//! nack of the message, which is safe to retry. The errors of dropped replies are therefore held
+//! nack of the message, which is safe to retry. The errors of dropped replies are therefore deferred
 //! until the decoder returns, and are sent only if it has succeeded.
 
 use std::{
@@ -24,13 +24,13 @@ type SendError = Box<dyn FnOnce()>;
 enum Phase {
     Idle,
     Decoding,
-    /// The decoder runs, and `HELD` is not empty. Most messages never have to access that list.
-    Holding,
+    /// The decoder runs, and `DEFERRED` is not empty. Most messages never have to access that list.
+    Deferring,
 }
 
 thread_local! {
     static PHASE: Cell<Phase> = const { Cell::new(Phase::Idle) };
-    static HELD: RefCell<Vec<SendError>> = const { RefCell::new(Vec::new()) };
+    static DEFERRED: RefCell<Vec<SendError>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Decodes a message. Must run inside `wire::receive`, which routes the message's replies.
@@ -47,8 +47,8 @@ pub(super) fn decode<W: RemoteMessage, M: From<W>>(payload: &[u8]) -> Result<M, 
         Err(_panic) => Err(decoder_panicked()),
     };
 
-    if PHASE.swap(Phase::Idle) == Phase::Holding {
-        settle_held(decoded.is_ok());
+    if PHASE.swap(Phase::Idle) == Phase::Deferring {
+        settle_deferred(decoded.is_ok());
     }
     decoded
 }
@@ -69,20 +69,20 @@ fn decoder_panicked() -> CodecError {
 
 /// Returns whether the error of a dropped reply must wait for this thread's decoder. That is not
 /// necessary if the channel has already chosen the error.
-pub(crate) fn is_holding_dropped() -> bool {
+pub(crate) fn is_deferring_dropped() -> bool {
     PHASE.load() != Phase::Idle && !has_verdict()
 }
 
 /// Calls `send` when this thread's decoder has succeeded.
-pub(crate) fn hold_dropped(send: SendError) {
-    PHASE.store(Phase::Holding);
-    HELD.with_borrow_mut(|held| held.push(send));
+pub(crate) fn defer_dropped(send: SendError) {
+    PHASE.store(Phase::Deferring);
+    DEFERRED.with_borrow_mut(|deferred| deferred.push(send));
 }
 
 #[cold]
-fn settle_held(is_decoded: bool) {
-    let held = HELD.take();
+fn settle_deferred(is_decoded: bool) {
+    let deferred = DEFERRED.take();
     if is_decoded {
-        held.into_iter().for_each(|send| send());
+        deferred.into_iter().for_each(|send| send());
     }
 }

@@ -54,7 +54,7 @@ use forwarder::{Common, Forwarder, Message, Waiting};
 use inlet::Inlet;
 use mailbox::{Mailbox, Succession, offering};
 
-pub(crate) use decoder::{hold_dropped, is_holding_dropped};
+pub(crate) use decoder::{defer_dropped, is_deferring_dropped};
 pub(crate) use forwarder::Forwarding;
 pub(crate) use mailbox::{Receiver, verdict_over};
 

@@ -7,7 +7,7 @@
 //! however run for long, or need a reply from this actor. After [`PAUSE_MAX`], the recycling is
 //! therefore *deferred*: the actor handles messages again, until no task runs.
 //!
-//! Once no task runs, the actor holds its streams, and handles messages until no item of theirs is
+//! Once no task runs, the actor suspends its streams, and handles messages until no item of theirs is
 //! left. The next incarnation must not get those items, because it may read its source again from
 //! the last handled one. If the items start tasks, the actor pauses again.
 
@@ -56,9 +56,9 @@ pub(super) fn next_step(core: &Core) -> Step {
         return if ends { Step::End } else { Step::Serve };
     }
 
-    match gate.filter(|gate| gate.is_held()) {
-        Some(held) if held.has_unhandled() => Step::Serve,
-        // Even a deferred recycling pauses, because the pause limits how long the streams stay held.
+    match gate.filter(|gate| gate.is_suspended()) {
+        Some(gate) if gate.has_unhandled() => Step::Serve,
+        // Even a deferred recycling pauses, because the pause limits how long the streams stay suspended.
         Some(_) => Step::Pause,
         None if core.lifecycle().want == Want::RecycleLater => Step::Serve,
         None => Step::Pause,

@@ -36,7 +36,7 @@ enum Phase {
     Open,
     /// No read begins, as under backpressure. A pending read continues, because it may hold a lock
     /// that a handler needs.
-    Held,
+    Suspended,
     /// The message loop is ending, so no stream is polled again.
     Closed,
     /// The incarnation has exited.
@@ -53,10 +53,10 @@ impl StreamGate {
     }
 
     /// Waits until a stream may begin its next read.
-    pub(crate) async fn wait_while_held(&self) {
+    pub(crate) async fn wait_while_suspended(&self) {
         loop {
             let reopened = self.reopened.notified();
-            if !self.is_held() {
+            if !self.is_suspended() {
                 return;
             }
             reopened.await;
@@ -73,11 +73,15 @@ impl StreamGate {
         Some(Unhandled(self.clone()))
     }
 
-    /// Closes the gate and returns `true` if no item is unhandled. Otherwise it holds the streams.
+    /// Closes the gate and returns `true` if no item is unhandled. Otherwise it suspends the streams.
     pub(super) fn try_close(&self) -> bool {
         let mut state = self.state.locked();
         let is_empty = state.unhandled == 0;
-        state.phase = if is_empty { Phase::Closed } else { Phase::Held };
+        state.phase = if is_empty {
+            Phase::Closed
+        } else {
+            Phase::Suspended
+        };
         is_empty
     }
 
@@ -116,7 +120,7 @@ impl StreamGate {
         let late = std::mem::take(&mut state.late);
         drop(state);
 
-        // A held stream must be dropped, because the drain may wait for a task that feeds it.
+        // A suspended stream must be dropped, because the drain may wait for a task that feeds it.
         self.reopened.notify_waiters();
         late
     }
@@ -126,8 +130,8 @@ impl StreamGate {
         self.reopened.notify_waiters();
     }
 
-    pub(super) fn is_held(&self) -> bool {
-        self.state.locked().phase == Phase::Held
+    pub(super) fn is_suspended(&self) -> bool {
+        self.state.locked().phase == Phase::Suspended
     }
 
     pub(super) fn has_unhandled(&self) -> bool {
@@ -142,7 +146,8 @@ impl Drop for Unhandled {
     fn drop(&mut self) {
         let mut state = self.0.state.locked();
         state.unhandled -= 1;
-        let is_awaited = matches!(state.phase, Phase::Held | Phase::Closed) && state.unhandled == 0;
+        let is_awaited =
+            matches!(state.phase, Phase::Suspended | Phase::Closed) && state.unhandled == 0;
         drop(state);
         if is_awaited {
             (self.0.wake_run_loop)();
