@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use treewarden_base::env::PerProcess;
-use treewarden_runtime::{Actor, ActorRef, SpawnOptions, System};
+use treewarden_runtime::{Actor, ActorRef, System};
 
 pub use crate::groups::calls::hints::{KeyLocation, Moving, SelfCall};
 pub use crate::groups::calls::keyed::{
@@ -19,19 +19,9 @@ pub use crate::singleton::candidates::Participation;
 /// `name` starts with the component, as in `sharding/shop/control`. The dashboard groups the actors
 /// by that first segment. The number keeps the path unique when a component restarts.
 pub fn spawn<A: Actor>(system: &System, name: &str, actor: A) -> ActorRef<A::Msg> {
-    spawn_with(system, name, SpawnOptions::new(), actor)
-}
-
-/// Like [`spawn`], with options that choose only a mailbox.
-pub(crate) fn spawn_with<A: Actor>(
-    system: &System,
-    name: &str,
-    options: SpawnOptions,
-    actor: A,
-) -> ActorRef<A::Msg> {
     static SPAWNED: PerProcess<AtomicU64> = PerProcess::new(|| AtomicU64::new(1));
     let name = format!("${name}#{}", SPAWNED.get().fetch_add(1, Ordering::Relaxed));
-    let actor = system.spawn_with(options.name(&*name), actor);
+    let actor = system.spawn_named(&*name, actor);
     let actor = actor.expect("the number makes the name unique");
     // The registry would keep the actor alive, and list it among the user's names.
     system.registry().unregister(&name);

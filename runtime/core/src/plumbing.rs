@@ -91,6 +91,6 @@ pub mod guest {
     pub use crate::actor::cell::detached::DetachedAddress;
     pub use crate::actor::guest::{
         Guest, Travelling, current, discard, is_outside_its_request, overdraw, pass_on, refuse,
-        reject, try_pass_on,
+        reject, tell_beyond_capacity, try_pass_on,
     };
 }

@@ -8,7 +8,8 @@ use std::{convert::Infallible, pin::Pin, sync::Arc};
 use serde::{Deserialize, Serialize};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::{
-    Actor, ActorRef, Context, Mailbox, Reply, SpawnOptions, System, plumbing::topics::Demand,
+    Actor, ActorRef, Context, Reply, System,
+    plumbing::{guest::tell_beyond_capacity, topics::Demand},
 };
 
 use super::hub::{Hub, Limits, Subscribed, shrink};
@@ -132,14 +133,15 @@ impl Hub {
             weight,
             is_done: false,
         };
-        let _ = relay.try_tell(Relayed::Job(job, share));
+
+        // The weight limits the jobs. The capacity of the mailbox limits only the markers, of which
+        // each cancelled publish leaves one.
+        let _ = tell_beyond_capacity(&relay, Relayed::Job(job, share));
     }
 
     fn spawn_relay(&self, topic: &str) -> ActorRef<Relayed> {
-        let spawn_in = |system: &System| {
-            let options = SpawnOptions::new().mailbox(Mailbox::unbounded());
-            crate::internal::spawn_with(system, &format!("topic/{topic}"), options, Relay)
-        };
+        let name = format!("topic/{topic}");
+        let spawn_in = |system: &System| crate::internal::spawn(system, &name, Relay);
 
         // The drains of the subscribers need the relay, also in a shutdown of the system. A system
         // whose shutdown has begun stops each new actor.

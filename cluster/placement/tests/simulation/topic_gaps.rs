@@ -387,6 +387,29 @@ fn many_cancelled_publishes_do_not_delay_another_topic() {
 }
 
 #[test]
+fn cancelled_publishes_do_not_pile_up_behind_a_hung_subscriber() {
+    let mut cluster = start(2);
+    let hung = Reader::slow(1000 * SECOND);
+    listen(&mut cluster, "slow", hung, SlowSubscriber::Wait);
+
+    for _ in 0..50 {
+        let topic = cluster.inspect(0, |program| program.node.topic::<u32>("slow").unwrap());
+        drop(cluster.spawn(0, async move {
+            for number in 0..60 {
+                let _ = timeout(SECOND / 10, topic.publish(number)).await;
+            }
+        }));
+    }
+    cluster.run_for(8 * SECOND);
+
+    let snapshot = cluster.inspect(1, |program| program.node.system().snapshot());
+    let mut actors = snapshot.roots.iter();
+    let relay = actors.find(|actor| actor.path.contains("topic/slow"));
+    let queued = relay.unwrap().queue_depth.unwrap();
+    assert!(queued < 1500, "{queued} messages wait in the relay");
+}
+
+#[test]
 fn many_waiting_publishers_do_not_delay_another_topic() {
     let mut cluster = start(2);
     listen(

@@ -240,6 +240,17 @@ pub fn overdraw<M: Send + 'static>(tell: Tell<'_, M>) -> Result<(), TellError<M>
     tell.overdraw()
 }
 
+/// Queues a message that takes none of the mailbox's capacity. The caller must limit their number.
+///
+/// # Errors
+///
+/// Returns the message if the mailbox is closed.
+#[doc(hidden)]
+pub fn tell_beyond_capacity<M: Send + 'static>(actor: &ActorRef<M>, message: M) -> Result<(), M> {
+    let pushed = actor.cell.queue.force_push(Envelope::bare(message));
+    pushed.map_err(|envelope| envelope.message)
+}
+
 /// Like [`pass_on`], without waiting.
 ///
 /// # Errors
