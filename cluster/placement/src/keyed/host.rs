@@ -30,6 +30,7 @@ use super::{
     actors::Spawner,
     bucket::{Bucket, Closing, ingress_parent},
     metrics, orders,
+    pace::{Move, Pace},
     protocol::{Order, Report, Request, each, forward_target, host_singleton, host_target, only},
     reports,
 };
@@ -58,6 +59,7 @@ struct State<M: RemoteMessage> {
     ended: BTreeMap<usize, Totals>,
     /// The greatest epoch of a bucket.
     epoch: u64,
+    pace: Pace,
 }
 
 pub(super) async fn serve<M: RemoteMessage>(
@@ -78,6 +80,7 @@ pub(super) async fn serve<M: RemoteMessage>(
             buckets: BTreeMap::new(),
             ended: BTreeMap::new(),
             epoch: 0,
+            pace: Pace::default(),
         }),
     });
     let _kills_the_actors = KillOnDrop(host.clone());
@@ -189,7 +192,7 @@ impl<M: RemoteMessage> Host<M> {
     async fn hand_over(&self, election: &SingletonElection) {
         tokio::select! {
             biased;
-            () = self.close_all(Closing::HostStops) => {}
+            () = self.move_all() => {}
             () = election.deposed() => self.interrupt_all(election).await,
         }
     }
@@ -204,13 +207,13 @@ impl<M: RemoteMessage> Host<M> {
         );
         tokio::select! {
             biased;
-            () = self.close_all(Closing::Deposed) => return,
+            () = self.depose_all() => return,
             () = election.lapsed() => {}
         }
         for bucket in self.buckets() {
             bucket.actors.kill_running();
         }
-        self.close_all(Closing::Deposed).await;
+        self.depose_all().await;
     }
 
     fn stop_serving(&self) -> Vec<Arc<Bucket<M>>> {
@@ -226,11 +229,28 @@ impl<M: RemoteMessage> Host<M> {
         self.state.locked().buckets.get(&bucket_of(key)).cloned()
     }
 
-    /// Closes all buckets, and waits until their actors have stopped.
-    async fn close_all(&self, reason: Closing) {
-        let buckets = self.stop_serving();
-        buckets.iter().for_each(|bucket| bucket.close(reason));
-        for bucket in buckets {
+    /// Closes the buckets one after another, and waits until their actors have stopped.
+    async fn move_all(&self) {
+        for bucket in self.stop_serving() {
+            let admit = || admit_move(&mut self.state.locked().pace, &bucket);
+            while let Err(earlier) = admit() {
+                earlier.over().await;
+            }
+            bucket.close(Closing::HostStops);
+        }
+        self.until_ended().await;
+    }
+
+    /// Closes all buckets at once, and waits until their actors have stopped.
+    async fn depose_all(&self) {
+        for bucket in self.stop_serving() {
+            bucket.close(Closing::Deposed);
+        }
+        self.until_ended().await;
+    }
+
+    async fn until_ended(&self) {
+        for bucket in self.buckets() {
             bucket.outbox.ended().await;
         }
     }
@@ -321,9 +341,10 @@ impl<M: RemoteMessage> Host<M> {
             let listed = || order.predecessors.iter().filter(|host| has(host.buckets));
             (bucket.actors.inheritance).retain(|node| listed().any(|host| host.node == *node));
 
+            // The coordinator repeats its order for a bucket that stays open.
             if has(order.duplicates) {
                 bucket.close(Closing::Duplicate);
-            } else if !has(order.open) {
+            } else if !has(order.open) && admit_move(&mut state.pace, bucket).is_ok() {
                 bucket.close(Closing::Reassigned);
             }
         }
@@ -367,6 +388,14 @@ impl<M: RemoteMessage> Host<M> {
         }
         Term { epoch }
     }
+}
+
+/// Counts the move of an open bucket, or returns the move that must be over first.
+fn admit_move<M: RemoteMessage>(pace: &mut Pace, bucket: &Bucket<M>) -> Result<(), Move> {
+    if !bucket.is_open() {
+        return Ok(());
+    }
+    pace.begin(&bucket.outbox, bucket.actors.count())
 }
 
 /// Kills the actors if their host is killed.

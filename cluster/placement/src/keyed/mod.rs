@@ -9,6 +9,7 @@ mod coordinator;
 mod host;
 mod metrics;
 mod orders;
+mod pace;
 mod plan;
 mod protocol;
 mod reports;

@@ -99,6 +99,45 @@ fn key_passes_its_state_to_its_successor_without_a_call() {
 }
 
 #[test]
+fn large_host_moves_only_some_of_its_keys_at_a_time() {
+    const KEYS: usize = 3000;
+    for is_stop in [true, false] {
+        let mut tallies = Tallies::new(0, 2);
+        tallies.configure = |keyed| keyed.move_interval(1000 * SECOND);
+        tallies.start_all([0]);
+        tallies.on(0, async |caller| {
+            for key in 0..KEYS {
+                assert!(caller.add(&key.to_string(), "client", Work::None).await);
+            }
+        });
+        tallies.start_all([1]);
+
+        if is_stop {
+            drop(tallies.cluster.begin_stop(0, Stop::TreeFirst));
+        } else {
+            let node = tallies.cluster.program(0).node.clone();
+            let draining = async move { treewarden_placement::drain(&node, SECOND).await };
+            drop(tallies.cluster.spawn(0, draining));
+        }
+
+        // A key is on its way from the stop of one actor until the start of the next.
+        let (journal, mut most) = (tallies.journal.clone(), 0);
+        tallies.cluster.run_until("all keys have moved", |_| {
+            let lives = &journal.locked().lives;
+            let keys = lives.iter().filter(|(key, _)| *key != SINGLETON);
+            let latest = Vec::from_iter(keys.filter_map(|(_, lives)| lives.last()));
+            most = most.max(latest.iter().filter(|life| life.cause.is_some()).count());
+            latest.iter().all(|life| life.machine == 1)
+        });
+        assert!((1..2100).contains(&most), "{most} keys have moved at once");
+        for key in 0..KEYS {
+            let origins = tallies.origins(&key.to_string());
+            assert_eq!(origins, [Origin::New, HANDED_OVER]);
+        }
+    }
+}
+
+#[test]
 fn state_of_16_mib_moves() {
     let mut tallies = Tallies::with_three_hosts();
     tallies.tell(KEY, Msg::Grow(16 * MIB));
