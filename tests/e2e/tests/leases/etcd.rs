@@ -151,7 +151,8 @@ impl Subject for Configured {
     }
 
     fn ttl(&self) -> Duration {
-        Duration::from_secs(1)
+        // A round trip may take a sixth of this, including a TLS handshake or a login.
+        Duration::from_secs(if self.is_authenticated { 4 } else { 1 })
     }
 
     fn set_running(&self, is_running: bool) -> Coming<'_, bool> {
