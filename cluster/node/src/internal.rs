@@ -11,8 +11,9 @@ pub use crate::groups::calls::keyed::{
     dropped_ask_target, full_name, shortened, turn_target,
 };
 pub use crate::groups::calls::named::reception_group;
+pub use crate::groups::marks::Mark;
 pub use crate::server::{Server, Serving};
-pub use crate::singleton::candidates::Participation;
+pub use crate::singleton::{candidates::Participation, elections::LeaveTurn};
 
 /// Spawns one of Treewarden's own actors at the path `/$NAME#NUMBER`.
 ///

@@ -5,6 +5,7 @@
 //! |---|---|---|
 //! | `~held/HASH` | The singleton or keyed set has had a state | While any node runs, because each node repeats it |
 //! | `~closing/HASH` | The name's last holder finishes its calls, and has no heir | Until that has ended |
+//! | `~failed/HASH` | The singleton has failed on this node | Until it has started there |
 
 use std::future::pending;
 
@@ -13,16 +14,19 @@ use treewarden_runtime::plumbing::routing::hash_of;
 use super::{
     change::Change, directory::ClusterGroups, drain::WHOLE_NODE, replica::Replica, watch::Subject,
 };
+use crate::membership::NodeId;
 
 const HELD_PREFIX: &str = "~held/";
 const CLOSING_PREFIX: &str = "~closing/";
+const FAILED_PREFIX: &str = "~failed/";
 
 fn group_of(prefix: &str, name: &str) -> String {
     format!("{prefix}{:x}", hash_of(name))
 }
 
 pub(super) fn is_mark(group: &str) -> bool {
-    group.starts_with(HELD_PREFIX) || group.starts_with(CLOSING_PREFIX)
+    let prefixes = [HELD_PREFIX, CLOSING_PREFIX, FAILED_PREFIX];
+    prefixes.iter().any(|prefix| group.starts_with(prefix))
 }
 
 /// Repeats a mark that must outlive the node that has set it.
@@ -35,10 +39,11 @@ pub(super) fn adopt(replica: &mut Replica, change: &Change) {
     }
 }
 
-/// Withdraws the mark of [`ClusterGroups::mark_closing`] when it is dropped.
-struct Closing(ClusterGroups, String);
+/// Withdraws a mark of this node when it is dropped.
+#[derive(Debug)]
+pub struct Mark(ClusterGroups, String);
 
-impl Drop for Closing {
+impl Drop for Mark {
     fn drop(&mut self) {
         let Self(ClusterGroups { directory }, group) = self;
         directory.change(|state| state.replica.leave(group, WHOLE_NODE));
@@ -72,10 +77,36 @@ impl ClusterGroups {
     /// dropped. The last holder may be waiting for one of those actors.
     #[doc(hidden)]
     #[must_use]
-    pub fn mark_closing(&self, name: &str) -> impl Send + use<> {
+    pub fn mark_closing(&self, name: &str) -> Mark {
         let group = group_of(CLOSING_PREFIX, name);
         self.mark(&group);
-        Closing(self.clone(), group)
+        Mark(self.clone(), group)
+    }
+
+    /// States that the singleton `name` has failed on this node, until the result is dropped.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn mark_failed(&self, name: &str) -> Mark {
+        let group = group_of(FAILED_PREFIX, name);
+        self.mark(&group);
+        Mark(self.clone(), group)
+    }
+
+    /// Returns the reachable nodes that have [marked](Self::mark_failed) `name` as failed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn failed_on(&self, name: &str) -> Vec<NodeId> {
+        let marks = self.addresses(&group_of(FAILED_PREFIX, name)).into_iter();
+        let reachable = marks.filter(|found| found.is_reachable);
+        reachable.map(|found| found.address.node).collect()
+    }
+
+    /// Resolves when `node` is not one of the nodes that `name` has [failed on](Self::failed_on).
+    #[doc(hidden)]
+    pub async fn until_not_failed_on(&self, name: &str, node: &NodeId) {
+        let group = group_of(FAILED_PREFIX, name);
+        let mut watch = self.directory.watches.watch(Subject::Group(group));
+        while self.failed_on(name).contains(node) && watch.changed().await.is_some() {}
     }
 
     /// Resolves when `name` has no holder, and is [marked](Self::mark_closing) as closing.

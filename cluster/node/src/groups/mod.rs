@@ -47,7 +47,7 @@ mod directory;
 pub(crate) mod drain;
 mod entry;
 mod local;
-mod marks;
+pub(crate) mod marks;
 mod reference;
 mod replica;
 mod route_error;

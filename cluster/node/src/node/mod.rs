@@ -437,6 +437,13 @@ impl Node {
         Ok(election)
     }
 
+    /// Adds a step to each leave of this node, for which the links are still open.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn leave_turn(&self) -> crate::internal::LeaveTurn {
+        self.inner.elections.leave_turn()
+    }
+
     /// Returns whether this node hands over its singletons in order to leave, or has left.
     #[doc(hidden)]
     #[must_use]

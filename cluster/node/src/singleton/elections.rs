@@ -102,6 +102,14 @@ impl Elections {
         self.created.fetch_add(1, Ordering::Relaxed)
     }
 
+    pub(crate) fn leave_turn(&self) -> LeaveTurn {
+        LeaveTurn {
+            number: self.next_number(),
+            leaves: self.leaves.subscribe(),
+            active: self.active_trees.clone(),
+        }
+    }
+
     /// Stops the singletons, so that other members can start them as soon as they learn of the
     /// leave.
     pub(crate) async fn hand_over(&self) -> HandedOver<'_> {
@@ -158,6 +166,37 @@ impl Leaves {
         if self.count == 0 {
             self.turn = None;
         }
+    }
+}
+
+/// A step of each leave, which follows the trees of all elections that are created later.
+#[derive(Debug)]
+pub struct LeaveTurn {
+    number: u64,
+    leaves: watch::Receiver<Leaves>,
+    active: Arc<ActiveWork>,
+}
+
+impl LeaveTurn {
+    /// Lets the current leave continue, and waits for the turn in the next one. That leave waits until
+    /// this is called again or dropped. Returns `false` if the node was dropped.
+    pub async fn next(&mut self) -> bool {
+        let number = self.number;
+        self.active.set(number, false);
+        let is_cancelled = |leaves: &Leaves| !leaves.have_reached(number);
+        if self.leaves.wait_for(is_cancelled).await.is_err() {
+            return false;
+        }
+
+        self.active.set(number, true);
+        let is_reached = |leaves: &Leaves| leaves.have_reached(number);
+        self.leaves.wait_for(is_reached).await.is_ok()
+    }
+}
+
+impl Drop for LeaveTurn {
+    fn drop(&mut self) {
+        self.active.set(self.number, false);
     }
 }
 

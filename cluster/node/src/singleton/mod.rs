@@ -63,7 +63,7 @@ pub(crate) mod candidates;
 mod claim;
 mod config;
 mod election;
-mod elections;
+pub(crate) mod elections;
 mod line;
 mod machine;
 mod quorum_contact;

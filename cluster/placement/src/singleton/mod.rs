@@ -360,7 +360,8 @@ async fn serve(
                 held.set(false);
                 election.stopped();
 
-                if let Owner::Singleton(_) = owner {
+                if let Some(seat) = owner.seat() {
+                    seat.note_failure();
                     election.resign();
                 }
                 return Err(Failure::msg(format!("the tree of the singleton ended: {reason}")));

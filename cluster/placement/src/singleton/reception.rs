@@ -18,6 +18,11 @@ use crate::handover::{Provider, start_hosted};
 /// The number of tells from which further senders wait. Those of a predecessor do not count.
 const CAPACITY: usize = 10_000;
 
+/// Returns the group of all receptions of a singleton, including those that accept no further tells.
+pub(super) fn all_receptions(name: &str) -> String {
+    format!("{}/all", reception_group(name))
+}
+
 /// Dropping it turns its tells into dead letters.
 pub(super) struct Reception<M> {
     provider: Arc<Provider>,
@@ -46,9 +51,13 @@ impl<M: RemoteMessage> Reception<M> {
 
         let path = format!("/$singleton/{}/reception", provider.name);
         let spec = HostSpec::new(path).mailbox(Mailbox::bounded(CAPACITY));
+        let address = start_hosted::<Outlet<M>, _>(provider.node.system(), spec, factory)?;
+
+        // In a full directory, the tells follow the start of the next holder instead of preceding it.
+        let _ = (provider.node.groups()).join(&all_receptions(&provider.name), &address);
         Ok(Self {
             provider: provider.clone(),
-            address: start_hosted::<Outlet<M>, _>(provider.node.system(), spec, factory)?,
+            address,
             outlet,
         })
     }

@@ -5,6 +5,7 @@
 //! another node begins instead, for example after a failed start, that node claims the reception first.
 
 use std::{
+    convert::Infallible,
     future::pending,
     sync::{Arc, Mutex, OnceLock},
     time::Duration,
@@ -16,7 +17,7 @@ use tokio::{
 };
 use treewarden_base::sync::MutexExt;
 use treewarden_cluster::{
-    internal::{Moving, SelfCall, reception_group},
+    internal::{LeaveTurn, Mark, Moving, SelfCall},
     membership::NodeId,
     remote::{Lane, RemoteMessage},
     singleton::{SingletonConfig, Term},
@@ -28,7 +29,7 @@ use treewarden_supervisor::Tree;
 
 use super::{
     Deposed,
-    reception::{Outlet, Reception},
+    reception::{Outlet, Reception, all_receptions},
 };
 use crate::{
     handover::{
@@ -66,6 +67,9 @@ pub(super) trait Occupant: Send + Sync {
 
     fn set_in_term(&self, is_in_term: bool);
 
+    /// Lets a holder invite this node although it is no candidate during its backoff.
+    fn note_failure(&self);
+
     /// Gives up the seat, and stops the tree of the term if there is one.
     fn hand_over<'a>(&'a self, tree: Option<Tree>, deposed: &'a Deposed) -> Work<'a>;
 }
@@ -92,6 +96,8 @@ struct State<M> {
     is_passing_on: bool,
     /// Present once the handover knows whether it has an heir.
     cause: Option<StopCause>,
+    /// Present from a failure of the tree until the next successful start.
+    failure: Option<Mark>,
 }
 
 impl<M: RemoteMessage> SingletonSeat<M> {
@@ -111,6 +117,7 @@ impl<M: RemoteMessage> SingletonSeat<M> {
                 outbox: None,
                 is_passing_on: false,
                 cause: None,
+                failure: None,
             }),
         })
     }
@@ -137,8 +144,27 @@ impl<M: RemoteMessage> SingletonSeat<M> {
         let _server = self.provider.serve(move |request| seat.handle(request))?;
         let _clears = ClearOnDrop(&**self);
         self.publish();
-        ready();
 
+        // The candidate starts later, so a leave stops its tree before this turn.
+        let turn = self.provider.node.leave_turn();
+        ready();
+        tokio::select! {
+            biased;
+            never = self.pass_on_at_leaves(turn) => match never {},
+            () = self.follow_holders(stopped) => Ok(()),
+        }
+    }
+
+    /// Passes on what a failed start has left, before the links close.
+    async fn pass_on_at_leaves(&self, mut turn: LeaveTurn) -> Infallible {
+        while turn.next().await {
+            self.begin_passing_on();
+            self.until(|state| state.outbox.is_none()).await;
+        }
+        pending().await
+    }
+
+    async fn follow_holders(&self, stopped: impl Future) {
         let groups = self.provider.node.groups();
         let mut stopped = std::pin::pin!(stopped);
         let mut holder = None;
@@ -154,7 +180,6 @@ impl<M: RemoteMessage> SingletonSeat<M> {
             }
         }
         self.hand_over(None, &Deposed::default()).await;
-        Ok(())
     }
 
     fn publish(self: &Arc<Self>) {
@@ -291,15 +316,29 @@ impl<M: RemoteMessage> SingletonSeat<M> {
             self.inheritance.note_earlier_holder();
         }
 
-        let known = self.inheritance.pending();
-        for found in node.groups().addresses(&reception_group(name)) {
-            let other = found.address.node;
-            if other != node.id() && !known.iter().any(|one| one.node == other) {
-                self.claim(other);
+        // A predecessor may give everything to an heir that it has invited earlier. The reception of
+        // that heir is then claimed in a further round.
+        let pending = self.inheritance.pending().into_iter();
+        let mut claimed = Vec::from_iter(pending.map(|predecessor| predecessor.node));
+        loop {
+            for found in node.groups().addresses(&all_receptions(name)) {
+                let other = found.address.node;
+                if other != node.id() && !claimed.contains(&other) {
+                    self.claim(other.clone());
+                    claimed.push(other);
+                }
+            }
+            if self.inheritance.pending().is_empty() {
+                break;
+            }
+            self.inheritance.until_complete().await;
+            self.inheritance.retain(|_| false);
+
+            // A new reception may now be that of this node's own heir, which waits for it.
+            if self.state.borrow().outbox.is_some() {
+                break;
             }
         }
-        self.inheritance.until_complete().await;
-        self.inheritance.retain(|_| false);
         Ok(())
     }
 
@@ -325,6 +364,7 @@ impl<M: RemoteMessage> SingletonSeat<M> {
 
         self.change(|state| {
             state.is_serving = true;
+            state.failure = None;
             match state.outbox {
                 Some(_) => Ok(()),
                 None => (self.provider.node.groups()).register(&self.provider.name, actor),
@@ -378,9 +418,14 @@ fn key() -> Arc<str> {
 
 impl<M: RemoteMessage> Occupant for SingletonSeat<M> {
     fn next_invitation(&self) -> std::pin::Pin<Box<dyn Future<Output = Invitation> + Send + '_>> {
-        Box::pin(async {
+        // A term that is beginning claims the inviter anyway, and a refusal could overtake that claim.
+        let is_due = |state: &State<M>| {
+            let is_inheriting = state.is_in_term && state.actor.is_none();
+            !state.invitations.is_empty() && !is_inheriting
+        };
+        Box::pin(async move {
             loop {
-                self.until(|state| !state.invitations.is_empty()).await;
+                self.until(is_due).await;
                 if let Some(invitation) = self.change(|state| state.invitations.pop()) {
                     return invitation;
                 }
@@ -420,6 +465,12 @@ impl<M: RemoteMessage> Occupant for SingletonSeat<M> {
         });
     }
 
+    fn note_failure(&self) {
+        let Provider { node, name, .. } = &*self.provider;
+        let mark = || node.groups().mark_failed(name);
+        self.change(|state| _ = state.failure.get_or_insert_with(mark));
+    }
+
     fn hand_over<'a>(&'a self, tree: Option<Tree>, deposed: &'a Deposed) -> Work<'a> {
         Box::pin(async move {
             // A reception's handover may be under way in the task that attends the seat.
@@ -453,6 +504,7 @@ impl<M: RemoteMessage> Drop for ClearOnDrop<'_, M> {
                 outbox,
                 state.reception.take(),
                 std::mem::take(&mut state.invitations),
+                state.failure.take(),
             )
         });
         self.0.inheritance.retain(|_| false);
@@ -475,34 +527,47 @@ impl<M: RemoteMessage> Leaving<'_, M> {
         self.seat.actor().filter(|_| self.tree.is_some())
     }
 
-    /// Invites a candidate, and returns if that does not claim the seat.
+    /// Returns the nodes that can become the heir, best first. After the candidates come the nodes that
+    /// may be in a backoff, and answer when that has ended.
+    fn possible_heirs(&self) -> Vec<NodeId> {
+        let Provider { node, name, .. } = &*self.seat.provider;
+        let mut heirs = candidates(node, name, self.seat.config.role.as_ref());
+        heirs.extend(node.groups().failed_on(name));
+        heirs.retain(|heir| *heir != node.id());
+        heirs
+    }
+
+    /// Invites a node, and returns if that does not claim the seat.
     async fn invite(&self, candidate: &NodeId) {
-        let SingletonSeat {
-            provider, config, ..
-        } = self.seat;
+        let provider = &self.seat.provider;
         let inviting = async {
             loop {
-                match provider
-                    .ask((candidate, Lane::Control), 0, Subject::Invite)
-                    .await
-                {
+                let there = (candidate, Lane::Control);
+                match provider.ask(there, 0, Subject::Invite).await {
                     Ok(true) => pending().await,
                     Ok(false) => return,
                     Err(_) => sleep(RETRY_INTERVAL).await,
                 }
             }
         };
-        let is_invited = |id: &NodeId| id == candidate;
-        let role = config.role.as_ref();
+
+        let Provider { node, name, .. } = &**provider;
+        let groups = node.groups();
+        let withdrawn = async {
+            let role = self.seat.config.role.as_ref();
+            let is_invited = |id: &NodeId| id == candidate;
+            groups.until_not_failed_on(name, candidate).await;
+            until_no_candidate(node, name, role, &is_invited).await;
+        };
         tokio::select! {
             biased;
             () = inviting => {}
-            () = until_no_candidate(&provider.node, &provider.name, role, &is_invited) => {}
+            () = withdrawn => {}
             () = sleep(INVITATION_TIMEOUT) => tracing::warn!(
                 singleton = &*provider.name,
                 %candidate,
-                "a candidate has not taken over the singleton's calls; either its link is broken, or \
-                 it runs an earlier release of Treewarden and all nodes must be upgraded"
+                "a candidate has not taken over the singleton's calls; its link is broken, its starts \
+                 keep failing, or it runs an earlier release of Treewarden and all nodes must be upgraded"
             ),
         }
     }
@@ -582,13 +647,9 @@ impl<M: RemoteMessage> Seat for Leaving<'_, M> {
     }
 
     fn seek(&self, _: bool) -> Work<'_> {
-        let SingletonSeat {
-            provider, config, ..
-        } = self.seat;
         let inviting = async move {
             loop {
-                let mut candidates =
-                    candidates(&provider.node, &provider.name, config.role.as_ref());
+                let mut candidates = self.possible_heirs();
                 candidates.retain(|candidate| !self.invited.locked().contains(candidate));
                 let Some(candidate) = candidates.first() else {
                     return;

@@ -138,6 +138,50 @@ fn large_host_moves_only_some_of_its_keys_at_a_time() {
 }
 
 #[test]
+fn node_in_its_backoff_inherits_if_no_candidate_is_left() {
+    let mut tallies = Tallies::with_three_hosts();
+    tallies.add(SINGLETON, 3, Work::None);
+    let heir = (1, SINGLETON.to_owned());
+    tallies.journal.locked().failing_starts.insert(heir, 1);
+
+    let journal = tallies.journal.clone();
+    let stopping = tallies.cluster.begin_stop(0, Stop::TreeFirst);
+    tallies.cluster.run_until("the last host runs it", |_| {
+        journal.locked().lives[SINGLETON].last().unwrap().machine == 2
+    });
+    tallies.cluster.stop(2, Stop::TreeFirst);
+    tallies.cluster.end_stop(0, stopping);
+    tallies.assert_nothing_is_lost(CLIENT);
+}
+
+#[test]
+fn node_that_stops_after_a_failed_start_passes_the_state_on() {
+    for order in [Stop::TreeFirst, Stop::NodeFirst] {
+        for delay in [SECOND / 50, SECOND / 2, 3 * SECOND / 2] {
+            let mut tallies = Tallies::new(0, 4);
+            tallies.start_all(0..2);
+            tallies.cluster.start(CLIENT, Kind::Plain);
+            tallies.add(SINGLETON, 3, Work::None);
+            let heir = (1, SINGLETON.to_owned());
+            (tallies.journal.locked().failing_starts).insert(heir.clone(), 1);
+
+            // The third host has not settled when the start fails, so the state stays with the heir.
+            tallies.start(2);
+            tallies.cluster.run_for(SECOND);
+            let journal = tallies.journal.clone();
+            let stopping = tallies.cluster.begin_stop(0, Stop::TreeFirst);
+            let has_failed = |_: &_| journal.locked().failing_starts[&heir] == 0;
+            tallies.cluster.run_until("the start fails", has_failed);
+
+            tallies.cluster.run_for(delay);
+            tallies.cluster.stop(1, order);
+            tallies.cluster.end_stop(0, stopping);
+            tallies.assert_nothing_is_lost(CLIENT);
+        }
+    }
+}
+
+#[test]
 fn state_of_16_mib_moves() {
     let mut tallies = Tallies::with_three_hosts();
     tallies.tell(KEY, Msg::Grow(16 * MIB));
