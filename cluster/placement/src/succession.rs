@@ -61,13 +61,23 @@ impl Succession {
     }
 }
 
+/// Returns another member, if it is reachable and has not restarted.
+pub(crate) fn reachable_member(node: &Node, id: &NodeId) -> Option<MemberInfo> {
+    let member = node.member(id.name.as_str());
+    member.filter(|member| member.id == *id && member.state.is_reachable())
+}
+
+pub(crate) fn has_role(member: &MemberInfo, role: Option<&String>) -> bool {
+    role.is_none_or(|role| member.record.metadata.roles.contains(role))
+}
+
 /// Returns the other members that can take over the singleton `name`, oldest first.
 pub(crate) fn candidates(node: &Node, name: &str, role: Option<&String>) -> Vec<NodeId> {
     let singleton = Candidacy::hash(name);
     let is_candidate = |member: &MemberInfo| {
         Participation::of(&member.record, singleton) != Participation::Absent
             && member.state.is_reachable()
-            && role.is_none_or(|role| member.record.metadata.roles.contains(role))
+            && has_role(member, role)
     };
 
     let members = node.members().into_iter().filter(is_candidate);

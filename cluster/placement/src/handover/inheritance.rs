@@ -22,7 +22,7 @@ use super::{
     protocol::{Batch, Item, Subject},
     state::States,
 };
-use crate::log_limit::log_limited;
+use crate::{log_limit::log_limited, succession::reachable_member};
 
 /// How long a seat that ends waits for a reachable predecessor.
 const COMPLETION_TIMEOUT: Duration = Duration::from_secs(60);
@@ -194,11 +194,7 @@ impl Inheritance {
     pub(crate) async fn until_complete(&self) {
         let node = &self.provider.node;
         let may_send = |source: &Source| {
-            let id = &source.predecessor.node;
-            let member = node
-                .member(id.name.as_str())
-                .filter(|member| member.id == *id);
-            let is_reachable = member.is_some_and(|member| member.state.is_reachable());
+            let is_reachable = reachable_member(node, &source.predecessor.node).is_some();
             is_reachable && !source.is_silent && !source.has_ended
         };
         let complete = async {

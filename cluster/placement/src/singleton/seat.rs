@@ -36,7 +36,7 @@ use crate::{
         self, Content, Departure, Inheritance, Outbox, Predecessor, Provider, RETRY_INTERVAL,
         Request, SEEK_TIMEOUT, Seat, Slot, Step, Subject, TASK_WAIT, Times, Work,
     },
-    succession::{candidates, until_no_candidate},
+    succession::{candidates, has_role, reachable_member, until_no_candidate},
 };
 
 /// How long a candidate has to claim the seat before the next one is invited.
@@ -434,8 +434,11 @@ impl<M: RemoteMessage> Occupant for SingletonSeat<M> {
     }
 
     fn answer(&self, Invitation { from, accepted }: Invitation, accepts: bool) {
-        let accepts =
-            accepts && self.state.borrow().outbox.is_none() && self.open_reception().is_ok();
+        // An invitation that has waited for a backoff can outlast its sender.
+        let accepts = accepts
+            && reachable_member(&self.provider.node, &from).is_some()
+            && self.state.borrow().outbox.is_none()
+            && self.open_reception().is_ok();
         if accepts
             && !self
                 .inheritance
@@ -451,6 +454,8 @@ impl<M: RemoteMessage> Occupant for SingletonSeat<M> {
     fn until_passed_over(&self) -> Work<'_> {
         Box::pin(async {
             self.inheritance.until_complete().await;
+            self.inheritance.retain(|_| false);
+
             let time = self.config.settling.saturating_add(ELECTION_TIMEOUT);
             let _ = timeout(time, self.until(|state| state.reception.is_none())).await;
             self.yield_to_holder();
@@ -531,9 +536,17 @@ impl<M: RemoteMessage> Leaving<'_, M> {
     /// may be in a backoff, and answer when that has ended.
     fn possible_heirs(&self) -> Vec<NodeId> {
         let Provider { node, name, .. } = &*self.seat.provider;
-        let mut heirs = candidates(node, name, self.seat.config.role.as_ref());
-        heirs.extend(node.groups().failed_on(name));
-        heirs.retain(|heir| *heir != node.id());
+        let role = self.seat.config.role.as_ref();
+        let mut heirs = candidates(node, name, role);
+
+        // A node without links would wait for each of those in vain.
+        if !node.agent().metadata().is_cut_off() {
+            let is_eligible = |id: &NodeId| {
+                reachable_member(node, id).is_some_and(|member| has_role(&member, role))
+            };
+            let failed = node.groups().failed_on(name);
+            heirs.extend(failed.into_iter().filter(is_eligible));
+        }
         heirs
     }
 
