@@ -11,7 +11,7 @@ use treewarden_persistence::storage::{
     StorageErrorKind,
 };
 use treewarden_runtime::System;
-use treewarden_sharding::EntityLocation;
+use treewarden_sharding::{EntityLocation, Stores};
 use treewarden_supervisor::Supervisor;
 use treewarden_test_support::temp_dir;
 use treewarden_volumes::{Volumes, VolumesConfig};
@@ -106,7 +106,7 @@ async fn range_moves_to_its_data_and_its_store_opens_in_advance() {
         let disks = disks.clone();
         let claims = claims.clone();
         let config = lab.config(&Arc::default()).balance_after(100 * SAFETY_NET);
-        start(config, name, seed, move |range| {
+        let stores = Stores::new(move |range| {
             let claims = claims.clone();
             Placed {
                 inner: disks[usize::from(range)].storage(),
@@ -116,7 +116,8 @@ async fn range_moves_to_its_data_and_its_store_opens_in_advance() {
                     Ok(())
                 }),
             }
-        })
+        });
+        start(config, name, seed, stores)
     };
     let (a, sharding, ledgers, tree_of_a) = start("a", None).await;
     soon(ledgers.tell(&7, LedgerMsg::Write(0))).await.unwrap();
@@ -169,7 +170,7 @@ async fn a_node_is_not_ready_while_most_of_its_stores_fail_to_open() {
         }
     };
     let config = Lab::calm().config(&Arc::default());
-    let (node, sharding, ledgers, tree) = start(config, "a", None, storage).await;
+    let (node, sharding, ledgers, tree) = start(config, "a", None, Stores::new(storage)).await;
     let write_to = async |range| {
         let key = (0_u64..).find(|key| sharding.locate(key).range == range);
         let told = ledgers.tell(&key.unwrap(), LedgerMsg::Write(0));

@@ -79,18 +79,17 @@ impl EventSourced for Ledger {
     }
 }
 
-pub(crate) async fn start<S: Storage>(
+pub(crate) async fn start(
     config: ShardingConfig,
     name: &'static str,
     seed: Option<SocketAddr>,
-    storage: impl Fn(u16) -> S + Send + Sync + 'static,
+    stores: Stores,
 ) -> (Arc<Node>, Sharding, Entities<u64, LedgerMsg>, Tree) {
     let system = System::new(name);
     let of_node = test_node::config(name).seeds(seed);
     let node = Arc::new(Node::start(&system, of_node).await.unwrap());
     // No handler is cancelled, however slow the disk is.
     let sharding = Sharding::new(node.clone(), config.hand_over_within(DEADLINE)).unwrap();
-    let stores = Stores::new(storage);
     let make = move |_: u64, _| async move { Ok(Ledger(name)) };
     let kind = Kind::persistent_in("ledgers", stores.by_shard(), PersistentOptions::new(), make);
     let ledgers = sharding.kind_with_stores(kind, &stores).unwrap();
@@ -106,7 +105,7 @@ pub(crate) async fn writes_across_a_move<S: Storage>(
         .session(2 * DEADLINE)
         .balance_after(std::time::Duration::from_millis(300))
         .delivery_timeout(DEADLINE);
-    let start = |name, seed| start(config.clone(), name, seed, storage.clone());
+    let start = |name, seed| start(config.clone(), name, seed, Stores::new(storage.clone()));
     let (a, sharding, ledgers, tree_of_a) = start("a", None).await;
     let write = async |number| {
         for key in 0..KEYS {
@@ -177,7 +176,8 @@ pub(crate) async fn writes_with_all_sizes_of_tokens<S: Storage>(
     for (number, raised_by) in (0..).zip([0, 1 << 47, 1 << 48, (1 << 63) - (1 << 43)]) {
         let config = ShardingConfig::by_leases("test", Arc::new(Raised(Memory::new(), raised_by)));
         let config = config.session(2 * DEADLINE).delivery_timeout(DEADLINE);
-        let (_node, sharding, ledgers, tree) = start(config, "a", None, storage.clone()).await;
+        let (_node, sharding, ledgers, tree) =
+            start(config, "a", None, Stores::new(storage.clone())).await;
         soon(ledgers.tell(&7, LedgerMsg::Write(number)))
             .await
             .unwrap();

@@ -11,7 +11,7 @@ use treewarden_persistence::backup::{Backup, Moment, StoreFiles};
 use treewarden_persistence::storage::SimulatedDisk;
 use treewarden_persistence::{Expected, NewEvent, Store, StoreOptions};
 use treewarden_runtime::{ActionOrder, HealthProblem, System};
-use treewarden_sharding::{Sharding, ShardingConfig, range_of};
+use treewarden_sharding::{Sharding, ShardingConfig, Stores, range_of};
 use treewarden_supervisor::{Supervisor, Tree};
 use treewarden_test_support::{TempDir, temp_dir};
 
@@ -22,21 +22,34 @@ const KEY: u64 = 7;
 
 /// The storage of each range. Clones are the same.
 #[derive(Clone)]
-pub(crate) struct Disks(Arc<Mutex<Vec<SimulatedDisk>>>);
+pub(crate) struct Disks(Arc<Mutex<Vec<Drive>>>);
+
+struct Drive {
+    disk: SimulatedDisk,
+    replacement: Option<SimulatedDisk>,
+}
 
 impl Disks {
     pub(crate) fn new() -> Self {
-        Self(Arc::new(Mutex::new(
-            (0..256).map(SimulatedDisk::seeded).collect(),
-        )))
+        let drive = |seed| Drive {
+            disk: SimulatedDisk::seeded(seed),
+            replacement: None,
+        };
+        Self(Arc::new(Mutex::new((0..256).map(drive).collect())))
     }
 
     pub(crate) fn get(&self, range: u16) -> SimulatedDisk {
-        self.0.lock().unwrap()[usize::from(range)].clone()
+        let drive = &mut self.0.lock().unwrap()[usize::from(range)];
+        let disk = drive.disk.clone();
+        if let Some(replacement) = drive.replacement.take() {
+            drive.disk = replacement;
+        }
+        disk
     }
 
-    fn set(&self, range: u16, disk: SimulatedDisk) {
-        self.0.lock().unwrap()[usize::from(range)] = disk;
+    /// Replaces a disk at the worst moment: a node has listed its files, and has not yet opened it.
+    fn replace_after_next_use(&self, range: u16, disk: SimulatedDisk) {
+        self.0.lock().unwrap()[usize::from(range)].replacement = Some(disk);
     }
 
     /// Writes the number 0 for `key` as earlier releases did, without any record.
@@ -66,6 +79,7 @@ struct Part {
     node: Arc<Node>,
     sharding: Sharding,
     ledgers: Entities<u64, LedgerMsg>,
+    stores: Stores,
     tree: Tree,
 }
 
@@ -78,9 +92,9 @@ impl Part {
     ) -> Self {
         let disks = disks.clone();
         let seed = seed.map(|seed| seed.node.local_addr());
-        let storage = move |range| disks.get(range).storage();
+        let stores = Stores::new(move |range| disks.get(range).storage());
         let (node, sharding, ledgers, tree) =
-            ledger::start(config.clone(), name, seed, storage).await;
+            ledger::start(config.clone(), name, seed, stores.clone()).await;
         until(async || {
             let report = sharding.report();
             (report.has_session && report.unowned == 0).then_some(())
@@ -90,6 +104,7 @@ impl Part {
             node,
             sharding,
             ledgers,
+            stores,
             tree,
         }
     }
@@ -132,6 +147,26 @@ impl Part {
 
     async fn recovers(&self) {
         until(async || self.node.system().health().read().is_empty().then_some(())).await;
+    }
+
+    /// Restores a backup of the store in `from` while this node tries to open the one in `to`.
+    async fn restore(&self, from: &Disks, to: &Disks) {
+        let range = range_of(&KEY);
+        let backup = SimulatedDisk::seeded(1);
+        let restored = SimulatedDisk::seeded(2);
+        StoreFiles::on(from.get(range).storage())
+            .backup(Backup::on(backup.storage()))
+            .unwrap();
+        Backup::on(backup.storage())
+            .restore_to(restored.storage(), Moment::Newest)
+            .unwrap();
+
+        to.replace_after_next_use(range, restored);
+        let token = Token(self.sharding.locate(&KEY).token);
+
+        // This attempt fails if it has seen only the earlier disk.
+        let _ = soon(self.stores.journal(&KEY, token)).await;
+        self.recovers().await;
     }
 
     async fn stop(self) {
@@ -253,7 +288,6 @@ async fn a_lost_store_is_refused_until_an_operator_accepts_the_loss() {
 async fn another_store_is_refused_and_a_restored_backup_is_accepted() {
     let raft = Raft::start().await;
     let disks = Disks::new();
-    let range = range_of(&KEY);
     let a = Part::start(&raft.config, "a", None, &disks).await;
     assert_eq!(a.write(0).await, [0]);
     let token = a.sharding.locate(&KEY).token;
@@ -270,18 +304,24 @@ async fn another_store_is_refused_and_a_restored_backup_is_accepted() {
     let a = Part::start(&raft.config, "a", None, &other).await;
     assert!(a.refusal().await.contains("another store"));
 
-    let backup = SimulatedDisk::seeded(1);
-    let restored = SimulatedDisk::seeded(2);
-    StoreFiles::on(disks.get(range).storage())
-        .backup(Backup::on(backup.storage()))
-        .unwrap();
-    Backup::on(backup.storage())
-        .restore_to(restored.storage(), Moment::Newest)
-        .unwrap();
-    other.set(range, restored);
-    a.recovers().await;
+    a.restore(&disks, &other).await;
     a.stop().await;
     assert_eq!(raft.write(&other, 1).await, [0, 1]);
+    raft.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_restored_in_place_of_a_lost_store_is_accepted() {
+    let raft = Raft::start().await;
+    let disks = Disks::new();
+    assert_eq!(raft.write(&disks, 0).await, [0]);
+    let empty = Disks::new();
+    let a = Part::start(&raft.config, "a", None, &empty).await;
+    assert!(a.refusal().await.contains("finds none"));
+
+    a.restore(&disks, &empty).await;
+    a.stop().await;
+    assert_eq!(raft.write(&empty, 1).await, [0, 1]);
     raft.stop().await;
 }
 

@@ -173,7 +173,9 @@ impl Stores {
             Some(catalog.read(&slot).await)
         };
         let asking = async { Ok(tokio::join!(reading, catalog.evicted_for())) };
-        let (files, (known, evicted_for)) = tokio::try_join!(self.list(&catalog, range), asking)?;
+        let earlier = self.local(range).refusal.locked().clone();
+        let (mut files, (known, evicted_for)) =
+            tokio::try_join!(self.list(&catalog, range), asking)?;
         let known = known.transpose().map_err(unavailable)?;
         self.note_eviction(range, evicted_for.map_err(unavailable)?);
 
@@ -205,30 +207,38 @@ impl Stores {
         // If a previous owner had the store open, the range gets an entry even if the catalog has
         // none, so that a missing store is refused.
         let is_expected = self.local(range).is_expected.load(Ordering::Relaxed);
-        let prepare = |entry: Option<Entry>| match entry {
-            None => is_expected.then(Entry::default),
-            // A restored store has a new ID.
-            Some(entry) if found == Found::Restored => Some(Entry {
-                store: None,
-                ..entry
-            }),
-            Some(_) => None,
-        };
-        let known = catalog.update(&slot, known, prepare).await;
-        let known = known.map_err(unavailable)?;
-        let entry = known.entry;
-        check_token(entry, token)?;
+        let expect = |entry: Option<Entry>| (entry.is_none() && is_expected).then(Entry::default);
+        let known = catalog.update(&slot, known, expect).await;
+        let mut known = known.map_err(unavailable)?;
+        check_token(known.entry, token)?;
 
         // This check precedes the opening, which would create an empty store if there is none. If
         // the loss is accepted, nothing is expected, so any store passes.
-        let expected = entry.filter(|_| on_loss == OnLoss::Refuse);
-        if Refusal::of(expected, found, None).is_some() {
+        let expected = |known: Known| known.entry.filter(|_| on_loss == OnLoss::Refuse);
+        let refusal = |found| Refusal::before_opening(expected(known), found, earlier.as_ref());
+        if refusal(found).is_some() {
             // The storage may have been listed before the entry was read.
-            found = self.find(&catalog, range).await?;
-            if let Some(refusal) = Refusal::of(expected, found, None) {
+            files = self.list(&catalog, range).await?;
+            found = Found::among(&files);
+            if let Some(refusal) = refusal(found) {
                 return Err(refuse(refusal));
             }
         }
+
+        // A restored store has a new ID. Opening it gives it a token, and it is then no longer
+        // recognized, so the catalog must first forget the previous ID.
+        if found == Found::Restored {
+            let forget = |entry: Option<Entry>| {
+                entry.map(|entry| Entry {
+                    store: None,
+                    ..entry
+                })
+            };
+            let forgotten = catalog.update(&slot, Some(known), forget).await;
+            known = forgotten.map_err(unavailable)?;
+            check_token(known.entry, token)?;
+        }
+        let (entry, expected) = (known.entry, expected(known));
 
         // The ID of a store is known only once it is open.
         let store = self.open(range, token, files).await?;

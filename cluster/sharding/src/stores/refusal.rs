@@ -69,6 +69,20 @@ impl Refusal {
             }
         }
     }
+
+    /// Like [`of`](Self::of), for an attempt to open the store.
+    ///
+    /// A store that was refused for its ID is not opened again, because an operator may be about to
+    /// replace it with a backup. The exception is the catalog's own token, which the right store has
+    /// too, so that only the ID can show whether it is back.
+    pub(super) fn before_opening(
+        entry: Option<Entry>,
+        found: Found,
+        earlier: Option<&Self>,
+    ) -> Option<Self> {
+        let may_be_back = found == Found::Opened(entry?.token);
+        Self::of(entry, found, earlier.filter(|_| !may_be_back))
+    }
 }
 
 impl fmt::Display for Refusal {
