@@ -3,7 +3,7 @@
 pub(crate) mod reply_list;
 pub(crate) mod shared_bytes;
 
-use std::{cell::Cell, convert::Infallible, io};
+use std::{borrow::Cow, cell::Cell, convert::Infallible, io};
 
 use bytes::Bytes;
 use postcard::ser_flavors::{BufferFull, Flavor};
@@ -22,6 +22,10 @@ pub const DEPTH_MAX: usize = codec::DEPTH_MAX;
 /// The size in bytes from which the reader does not decode a message itself. For smaller messages,
 /// the handoff to another thread takes longer than decoding.
 pub(crate) const LONG_BYTES: usize = 1024 * 1024;
+
+/// The capacity that is reserved behind a long slice, in bytes. Without it, the next field would
+/// double the buffer, which may copy the slice again.
+const TAIL_BYTES: usize = 1024;
 
 /// An encoded message. Large shared buffers are referenced instead of copied.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -47,6 +51,14 @@ impl Encoded {
         if self.pieces.is_empty() {
             return self.bytes;
         }
+        self.contiguous().into_owned()
+    }
+
+    /// Returns the message as one slice, which is a copy only if it has shared buffers.
+    pub(crate) fn contiguous(&self) -> Cow<'_, [u8]> {
+        if self.pieces.is_empty() {
+            return Cow::Borrowed(&self.bytes);
+        }
         let mut all = Vec::with_capacity(self.len());
         let mut begin = 0;
         for (at, piece) in &self.pieces {
@@ -55,7 +67,7 @@ impl Encoded {
             begin = *at;
         }
         all.extend_from_slice(&self.bytes[begin..]);
-        all
+        Cow::Owned(all)
     }
 }
 
@@ -134,10 +146,14 @@ impl Payload {
     /// Appends a large slice, without a copy if it belongs to a `SharedBytes`.
     #[inline(never)]
     fn extend_long(&mut self, bytes: &[u8]) -> Result<(), CodecError> {
-        match leaving(bytes) {
-            Some(shared) => self.extend_shared(shared),
-            None => self.extend(bytes),
+        if let Some(shared) = leaving(bytes) {
+            return self.extend_shared(shared);
         }
+
+        self.make_room(bytes.len())?;
+        self.encoded.bytes.reserve(bytes.len() + TAIL_BYTES);
+        self.encoded.bytes.extend_from_slice(bytes);
+        Ok(())
     }
 
     #[inline]
@@ -335,5 +351,20 @@ impl io::Write for Appending<'_> {
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn field_after_a_long_text_does_not_double_the_buffer() {
+        let text = "x".repeat(LONG_BYTES);
+        let mut payload = Payload::fresh();
+        payload.message_pack(&(text, "author")).unwrap();
+
+        let bytes = payload.take_encoded().unwrap().into_vec();
+        assert!(bytes.capacity() <= bytes.len() + TAIL_BYTES);
     }
 }

@@ -13,8 +13,9 @@ use treewarden_base::env::HashMap;
 use super::outbox::Batch;
 use crate::frame::FRAGMENT_BYTES;
 
-/// The maximum capacity that is allocated before any fragment has arrived, in bytes.
-const TAKEN_AT_ONCE: usize = 1024 * 1024;
+/// The capacity of a payload is at most this many times the bytes that have arrived. Each growth
+/// may copy the payload, so the factor is large: 2 MiB need one allocation, and 32 MiB two.
+const GROWTH_FACTOR: usize = 16;
 
 /// Identifies a fragmented payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -142,10 +143,8 @@ impl<K: Eq + Hash, T> LargeIn<K, T> {
         if bytes <= FRAGMENT_BYTES || bytes > bytes_max {
             return Err(NotAsAnnounced);
         }
-        // Memory grows with the received bytes, and not with the announced size.
-        let payload = Vec::with_capacity(bytes.min(TAKEN_AT_ONCE));
         let arriving = Arriving {
-            payload,
+            payload: Vec::new(),
             left: bytes,
             with,
         };
@@ -167,8 +166,17 @@ impl<K: Eq + Hash, T> LargeIn<K, T> {
         if fragment.len() != left.min(FRAGMENT_BYTES) {
             return Err(NotAsAnnounced);
         }
+
+        // Memory grows with the received bytes, and ends at exactly the announced size.
+        let payload = &mut arriving.payload;
+        let received = payload.len() + fragment.len();
+        if received > payload.capacity() {
+            let allowed = received.saturating_mul(GROWTH_FACTOR) - payload.len();
+            payload.reserve_exact(left.min(allowed));
+        }
+        payload.extend_from_slice(fragment);
+
         arriving.left -= fragment.len();
-        arriving.payload.extend_from_slice(fragment);
         if fragment.len() < left {
             return Ok(None);
         }
@@ -239,6 +247,34 @@ mod tests {
         assert_eq!(out.bytes(), 0);
         for (channel, whole) in arrived {
             assert_eq!(whole, payload(sizes[channel as usize]));
+        }
+    }
+
+    #[test]
+    fn memory_follows_the_received_bytes_and_rarely_grows() {
+        const MIB: usize = 1024 * 1024;
+        let full = vec![0; FRAGMENT_BYTES];
+
+        for (bytes, allocations) in [(MIB + 20, 1), (2 * MIB, 1), (20 * MIB + 1, 2)] {
+            let mut arriving = LargeIn::new();
+            arriving.begin(1, bytes as u32, bytes, ()).unwrap();
+
+            let mut capacities = Vec::new();
+            let whole = loop {
+                let Arriving { payload, left, .. } = &arriving.arriving[&1];
+                assert!(payload.capacity() <= GROWTH_FACTOR * payload.len());
+                capacities.push(payload.capacity());
+
+                let fragment = &full[..FRAGMENT_BYTES.min(*left)];
+                if let Some((whole, ())) = arriving.add(&1, fragment).unwrap() {
+                    break whole;
+                }
+            };
+
+            capacities.push(whole.capacity());
+            capacities.dedup();
+            assert_eq!(capacities.len() - 1, allocations, "{capacities:?}");
+            assert_eq!(whole.capacity(), bytes);
         }
     }
 

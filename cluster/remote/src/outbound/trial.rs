@@ -39,7 +39,7 @@ fn run(
     decode: fn(&[u8]) -> Result<Reencode, String>,
     must_decode: bool,
 ) -> Result<(), CodecError> {
-    match trial::run(&message.clone().into_vec(), site, decode) {
+    match trial::run(&message.contiguous(), site, decode) {
         Ok(()) => Ok(()),
         // No receiver can decode a type that its format does not support.
         Err(Failed::Undecodable { cause, accepts_any }) if !must_decode => {
