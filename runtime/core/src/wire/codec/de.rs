@@ -1,13 +1,13 @@
 //! The depth limit for serde's decoding traits.
 
-use std::fmt;
+use std::{any::type_name, fmt};
 
 use serde::de::{
     DeserializeSeed, Deserializer, EnumAccess, Error, MapAccess, SeqAccess, VariantAccess, Visitor,
 };
 
 use super::{
-    Limited,
+    Limited, byte_vec,
     first_field::{EitherForm, IgnoredFields, StructOrUnit},
     named, trial,
 };
@@ -22,8 +22,8 @@ const METHODS: Name = "$methods";
 macro_rules! forward_leaves {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {$(
         #[inline]
-        fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, D::Error> {
-            self.inner.$method($($argument,)* visitor)
+        fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, Self::Error> {
+            self.inner.$method($($argument,)* visitor).map_err(Noted)
         }
     )*};
 }
@@ -33,7 +33,7 @@ macro_rules! forward_containers {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {$(
         #[inline]
         fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, Self::Error> {
-            self.inner.$method($($argument,)* self.depth.limit(visitor))
+            self.inner.$method($($argument,)* self.depth.limit(visitor)).map_err(Noted)
         }
     )*};
 }
@@ -48,6 +48,34 @@ macro_rules! forward_visits {
     )*};
 }
 
+/// An error of which a trial learns even if a decoder recovers from it, as that of an untagged enum
+/// does. Serde's buffer cannot be wrapped, but it uses the error type of its source.
+#[derive(Debug)]
+pub(super) struct Noted<E>(E);
+
+impl<E> Noted<E> {
+    #[inline]
+    pub(super) fn into_inner(self) -> E {
+        self.0
+    }
+}
+
+impl<E: fmt::Display> fmt::Display for Noted<E> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl<E: Error> std::error::Error for Noted<E> {}
+
+impl<E: Error> Error for Noted<E> {
+    #[cold]
+    fn custom<T: fmt::Display>(message: T) -> Self {
+        trial::note_choice();
+        Self(E::custom(message))
+    }
+}
+
 /// Tells a trial that the format with the error type `E` fails here, if that format is postcard.
 #[inline]
 fn note_unsupported_by_postcard<E>() {
@@ -57,7 +85,7 @@ fn note_unsupported_by_postcard<E>() {
 }
 
 impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
-    type Error = D::Error;
+    type Error = Noted<D::Error>;
 
     forward_leaves! {
         deserialize_bool()
@@ -69,7 +97,6 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
 
     forward_containers! {
         deserialize_option()
-        deserialize_seq()
         deserialize_map()
         deserialize_tuple(len: usize)
         deserialize_newtype_struct(name: &'static str)
@@ -77,22 +104,34 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
     }
 
     #[inline]
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
-        trial::note_any();
-        self.inner.deserialize_any(self.depth.limit(visitor))
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Self::Error> {
+        trial::note_visitor_of_any(type_name::<V>());
+        let visitor = self.depth.limit(visitor);
+        self.inner.deserialize_any(visitor).map_err(Noted)
     }
 
     #[inline]
-    fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Self::Error> {
+        let decoded = if byte_vec::is_visitor::<V>() && self.depth.guard.is_named::<D::Error>() {
+            byte_vec::deserialize(self)
+        } else {
+            self.inner.deserialize_seq(self.depth.limit(visitor))
+        };
+        decoded.map_err(Noted)
+    }
+
+    #[inline]
+    fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Self::Error> {
         note_unsupported_by_postcard::<D::Error>();
-        self.inner.deserialize_identifier(visitor)
+        self.inner.deserialize_identifier(visitor).map_err(Noted)
     }
 
     #[inline]
-    fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+    fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Self::Error> {
         note_unsupported_by_postcard::<D::Error>();
         self.inner
             .deserialize_ignored_any(self.depth.limit(visitor))
+            .map_err(Noted)
     }
 
     #[inline]
@@ -100,13 +139,16 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         self,
         name: Name,
         visitor: V,
-    ) -> Result<V::Value, D::Error> {
+    ) -> Result<V::Value, Self::Error> {
         if const { named::is_possible::<D::Error>() } {
             self.inner
-                .deserialize_struct(name, &[], self.depth.limit(IgnoredFields))?;
+                .deserialize_struct(name, &[], self.depth.limit(IgnoredFields))
+                .map_err(Noted)?;
             visitor.visit_unit()
         } else {
-            self.inner.deserialize_unit_struct(name, visitor)
+            self.inner
+                .deserialize_unit_struct(name, visitor)
+                .map_err(Noted)
         }
     }
 
@@ -116,7 +158,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         name: Name,
         fields: &'static [Name],
         visitor: V,
-    ) -> Result<V::Value, D::Error> {
+    ) -> Result<V::Value, Self::Error> {
         let visitor = self.depth.limit(visitor);
         if const { named::is_possible::<D::Error>() } {
             // Only an option can test for nil without consuming another value.
@@ -124,6 +166,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         } else {
             self.inner.deserialize_struct(name, fields, visitor)
         }
+        .map_err(Noted)
     }
 
     #[inline]
@@ -132,7 +175,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
         name: Name,
         variants: &'static [Name],
         visitor: V,
-    ) -> Result<V::Value, D::Error> {
+    ) -> Result<V::Value, Self::Error> {
         let depth = self.depth;
         if const { named::is_possible::<D::Error>() } && name != METHODS {
             self.inner.deserialize_map(EitherForm { visitor, depth })
@@ -140,6 +183,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Limited<'_, D> {
             self.inner
                 .deserialize_enum(name, variants, depth.limit(visitor))
         }
+        .map_err(Noted)
     }
 
     #[inline]
@@ -165,13 +209,17 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for Limited<'_, V> {
     #[inline]
     fn visit_some<D: Deserializer<'de>>(self, value: D) -> Result<V::Value, D::Error> {
         let depth = self.depth.enter(D::Error::custom)?;
-        self.inner.visit_some(depth.limit(value))
+        self.inner
+            .visit_some(depth.limit(value))
+            .map_err(Noted::into_inner)
     }
 
     #[inline]
     fn visit_newtype_struct<D: Deserializer<'de>>(self, value: D) -> Result<V::Value, D::Error> {
         let depth = self.depth.enter(D::Error::custom)?;
-        self.inner.visit_newtype_struct(depth.limit(value))
+        self.inner
+            .visit_newtype_struct(depth.limit(value))
+            .map_err(Noted::into_inner)
     }
 
     #[inline]
@@ -198,7 +246,9 @@ impl<'de, S: DeserializeSeed<'de>> DeserializeSeed<'de> for Limited<'_, S> {
 
     #[inline]
     fn deserialize<D: Deserializer<'de>>(self, value: D) -> Result<S::Value, D::Error> {
-        self.inner.deserialize(self.depth.limit(value))
+        self.inner
+            .deserialize(self.depth.limit(value))
+            .map_err(Noted::into_inner)
     }
 }
 
@@ -272,8 +322,17 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Limited<'_, A> {
         self.inner.newtype_variant_seed(depth.limit(seed))
     }
 
-    forward_containers! {
-        tuple_variant(len: usize)
-        struct_variant(fields: &'static [&'static str])
+    #[inline]
+    fn tuple_variant<V: Visitor<'de>>(self, len: usize, visitor: V) -> Result<V::Value, A::Error> {
+        self.inner.tuple_variant(len, self.depth.limit(visitor))
+    }
+
+    #[inline]
+    fn struct_variant<V: Visitor<'de>>(
+        self,
+        fields: &'static [Name],
+        visitor: V,
+    ) -> Result<V::Value, A::Error> {
+        self.inner.struct_variant(fields, self.depth.limit(visitor))
     }
 }

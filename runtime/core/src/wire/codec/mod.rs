@@ -8,10 +8,12 @@
 //! Each struct, tuple, sequence, map, `Some` and enum variant with data is one level. Encoding and
 //! decoding count alike, so a value is refused where it is written, before it is sent or stored.
 
+mod byte_vec;
 mod de;
 mod error;
 mod first_field;
 pub mod named;
+mod places;
 mod proven;
 mod ser;
 #[cfg(test)]
@@ -24,7 +26,7 @@ use postcard::ser_flavors::Flavor;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 pub use self::error::{Error, describe};
-use self::proven::Key;
+use self::{places::Proof, proven::Key};
 use super::Site;
 
 /// The deepest nesting that is encoded or decoded.
@@ -122,7 +124,7 @@ pub fn take_from_bytes<'de, T: Deserialize<'de>>(
     let mut deserializer = postcard::Deserializer::from_bytes(bytes);
     match T::deserialize(guard.root().limit(&mut deserializer)) {
         Ok(value) => Ok((value, deserializer.finalize()?)),
-        Err(error) => Err(guard.explain(error.into())),
+        Err(error) => Err(guard.explain(error.into_inner().into())),
     }
 }
 
@@ -152,6 +154,12 @@ struct Guard {
     purpose: Purpose,
     /// The innermost type or variant that is being encoded.
     current_type: Cell<Key>,
+    /// The place of the part that is being encoded in MessagePack.
+    place: Cell<Key>,
+    /// What that part needs, so that its message can skip the trial.
+    proof: Cell<Proof>,
+    /// The type or variant from which on the current part needs a proof of its place.
+    outermost_unproven: Cell<Key>,
     /// A hash of the types of the value's parts, and of the names of its structs and fields. It is a
     /// sum, because a hash map has no fixed order.
     shape: Cell<u64>,
@@ -170,42 +178,62 @@ impl Guard {
         }
     }
 
-    /// Looks up a type that is about to be encoded.
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn note_type<T: ?Sized>(&self) {
-        if let Some(key) = Key::of::<T>(self.is_named) {
-            self.current_type.set(key);
-            self.look_up(key);
-        }
+    /// Returns whether the format, whose error type is `E`, is [`named`]. For postcard, this is a
+    /// constant.
+    #[inline(always)]
+    fn is_named<E>(&self) -> bool {
+        (const { named::is_possible::<E>() }) && self.is_named
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn note_variant(&self, index: u32) {
+    fn note_variant<E>(&self, index: u32) {
         let sum = self.variant_sum.get().wrapping_add(index.into());
         self.variant_sum.set(sum);
 
         let key = self.current_type.get().variant(index);
         self.current_type.set(key);
-        self.look_up(key);
+        self.look_up::<E>(key);
     }
 
-    /// Adds a part to the shape. Only MessagePack can decode a part as another type.
+    /// Adds a named part to the shape and to the place.
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn note_part<E>(&self, name: &'static str) {
+        self.add_to_shape::<E>(name, 1);
+        self.advance::<E>(|place| place.then_name(name));
+    }
+
+    /// Adds `count` parts to the shape. Only MessagePack can decode a part as another type.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn add_to_shape<E>(&self, name: &'static str, count: usize) {
         // The hash reads only two bytes, so that it is cheap where the name is not a constant.
         if const { named::is_possible::<E>() }
             && let [first, .., last] | [first @ last] = *name.as_bytes()
         {
             let word = u64::from(first) << 16 | u64::from(last) << 8 | name.len() as u64;
-            self.shape
-                .set(self.shape.get().wrapping_add(word.wrapping_mul(word)));
+            let hash = word.wrapping_mul(word).wrapping_mul(count as u64);
+            self.shape.set(self.shape.get().wrapping_add(hash));
         }
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn look_up(&self, key: Key) {
+    fn look_up<E>(&self, key: Key) {
+        self.advance::<E>(|place| place.then_key(key));
         if self.purpose == Purpose::Message && !key.is_in_first_slot() {
-            trial::note_unproven(key);
+            if const { named::is_possible::<E>() } {
+                self.look_up_further(key);
+            } else {
+                trial::note_postcard_type(key);
+            }
+        }
+    }
+
+    #[cold]
+    #[inline(never)]
+    fn look_up_further(&self, key: Key) {
+        if self.is_named {
+            self.enter_unproven(key);
+        } else {
+            trial::note_postcard_type(key);
         }
     }
 
@@ -214,6 +242,9 @@ impl Guard {
         let here = std::ptr::from_ref(&level).addr();
         if level == UNCHECKED_LEVELS + 1 {
             self.stack_start.set(here);
+        }
+        if level > places::LEVEL_MAX && self.is_named && self.proof.get() == Proof::None {
+            self.require_trial();
         }
         let fits = level <= DEPTH_MAX && self.stack_start.get().abs_diff(here) <= STACK_BYTES_MAX;
         if !fits {

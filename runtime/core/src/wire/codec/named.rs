@@ -9,7 +9,7 @@ use std::{cell::Cell, fmt::Display, io::Write};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use treewarden_base::local::LocalExt;
 
-use super::{Error, Guard, Purpose, trial};
+use super::{Error, Guard, Purpose, places::Proof, trial};
 use crate::{
     message::{error::AskError, scope},
     wire::Site,
@@ -59,6 +59,9 @@ fn encode<T: Serialize + ?Sized>(
 ) -> Result<(), Error> {
     let _in_use = InUse::begin();
     let guard = Guard { purpose, ..guard() };
+    if purpose == Purpose::Message {
+        guard.proof.set(Proof::OfType);
+    }
     let mut serializer = rmp_serde::Serializer::new(output)
         .with_struct_map()
         .with_human_readable();

@@ -2,21 +2,45 @@
 
 use std::fmt::Display;
 
+use castaway::cast;
 use serde::ser::{
     Error, Serialize, SerializeMap, SerializeSeq, SerializeStruct, SerializeStructVariant,
     SerializeTuple, SerializeTupleStruct, SerializeTupleVariant, Serializer,
 };
 
-use super::{Limited, proven::Key};
+use super::{Limited, byte_vec, named, places::Step, proven::Key};
 
 impl<T: Serialize + ?Sized> Serialize for Limited<'_, &T> {
     #[inline]
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let guard = self.depth.guard;
-        let outer = guard.current_type.get();
-        guard.note_type::<T>();
-        let written = self.inner.serialize(self.depth.limit(serializer));
+        let Some(key) = Key::of::<T>(guard.is_named) else {
+            // Serde passes a tag as a `str`. The text of an owned value has another type.
+            if let Ok(tag) = cast!(self.inner, &str) {
+                guard.note_tag::<S::Error>(tag);
+            }
+            return self.inner.serialize(self.depth.limit(serializer));
+        };
+
+        let outer = guard.current_type.replace(key);
+        let (place, proof) = (guard.place.get(), guard.proof.get());
+        guard.look_up::<S::Error>(key);
+        guard.note_json::<T, S::Error>();
+
+        let serializer = self.depth.limit(serializer);
+        let written = match cast!(self.inner, &Vec<u8>) {
+            // `collect_seq` would have to copy the bytes.
+            Ok(bytes) if serializer.takes_byte_vec(bytes.len()) => {
+                byte_vec::serialize(bytes, serializer)
+            }
+            _ => self.inner.serialize(serializer),
+        };
+
         guard.current_type.set(outer);
+        if const { named::is_possible::<S::Error>() } {
+            guard.place.set(place);
+            guard.proof.set(proof);
+        }
         written
     }
 }
@@ -26,7 +50,7 @@ macro_rules! forward_leaves {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {$(
         #[cfg_attr(not(debug_assertions), inline(always))]
         fn $method(self, $($argument: $type),*) -> Result<S::Ok, S::Error> {
-            self.note_part(stringify!($($type)*));
+            self.note_leaf(stringify!($($type)*));
             self.inner.$method($($argument),*)
         }
     )*};
@@ -34,13 +58,14 @@ macro_rules! forward_leaves {
 
 /// Forwards methods that start a container of nested values.
 macro_rules! forward_containers {
-    ($($method:ident($($argument:ident: $type:ty),*) -> $container:ident $(named $name:ident)? $(for $index:ident)?;)*) => {$(
+    ($($method:ident($($argument:ident: $type:ty),*) -> $container:ident $(as $step:ident)? $(named $name:ident)? $(for $index:ident)?;)*) => {$(
         type $container = Limited<'g, S::$container>;
 
         #[cfg_attr(not(debug_assertions), inline(always))]
         fn $method(self, $($argument: $type),*) -> Result<Self::$container, S::Error> {
+            $(self.depth.guard.step::<S::Error>(Step::$step);)?
             $(self.note_part($name);)?
-            $(self.depth.guard.note_variant($index);)?
+            $(self.depth.guard.note_variant::<S::Error>($index);)?
             let depth = self.depth.enter(S::Error::custom)?;
             Ok(depth.limit(self.inner.$method($($argument),*)?))
         }
@@ -53,6 +78,17 @@ impl<S: Serializer> Limited<'_, S> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn note_part(&self, name: Name) {
         self.depth.guard.note_part::<S::Error>(name);
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn note_leaf(&self, name: Name) {
+        self.depth.guard.add_to_shape::<S::Error>(name, 1);
+        self.depth.guard.check_place::<S::Error>(name);
+    }
+
+    #[inline]
+    fn takes_byte_vec(&self, len: usize) -> bool {
+        self.depth.guard.is_named::<S::Error>() && len >= byte_vec::BYTES_MIN
     }
 
     /// Refuses an empty value inside a `Some`. MessagePack writes it like `None`, so the receiver
@@ -79,7 +115,14 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         serialize_u8(value: u8) serialize_u16(value: u16) serialize_u32(value: u32)
         serialize_u64(value: u64) serialize_u128(value: u128)
         serialize_f32(value: f32) serialize_f64(value: f64) serialize_bool(value: bool)
-        serialize_char(value: char) serialize_str(value: &str) serialize_bytes(value: &[u8])
+        serialize_char(value: char) serialize_bytes(value: &[u8])
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn serialize_str(self, value: &str) -> Result<S::Ok, S::Error> {
+        self.note_leaf("&str");
+        self.depth.guard.check_text::<S::Error>(value);
+        self.inner.serialize_str(value)
     }
 
     #[inline]
@@ -91,23 +134,25 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
     ) -> Result<S::Ok, S::Error> {
         self.note_part(variant);
         let guard = self.depth.guard;
-        guard.note_variant(index);
+        guard.note_variant::<S::Error>(index);
         // Serde writes the tags of all adjacently tagged enums through one helper type.
-        if guard.is_named {
-            guard.look_up(guard.current_type.get().without(name).variant(index));
+        if guard.is_named::<S::Error>() {
+            guard.look_up::<S::Error>(guard.current_type.get().without(name).variant(index));
+            guard.check_place::<S::Error>("end");
         }
         self.inner.serialize_unit_variant(name, index, variant)
     }
 
     #[inline]
     fn serialize_none(self) -> Result<S::Ok, S::Error> {
-        self.note_part("None");
+        self.note_leaf("None");
         self.check_nil()?;
         self.inner.serialize_none()
     }
 
     #[inline]
     fn serialize_unit(self) -> Result<S::Ok, S::Error> {
+        self.depth.guard.check_place::<S::Error>("()");
         self.check_nil()?;
         self.inner.serialize_unit()
     }
@@ -115,7 +160,7 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
     /// MessagePack would write an empty array, which an untagged enum takes for a sequence.
     #[inline]
     fn serialize_unit_struct(self, name: Name) -> Result<S::Ok, S::Error> {
-        self.note_part(name);
+        self.note_leaf(name);
         if self.depth.guard.is_named && !self.depth.is_in_some() {
             return self.inner.serialize_unit();
         }
@@ -125,6 +170,7 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
     #[inline]
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
         let depth = self.depth.enter(S::Error::custom)?;
+        depth.guard.step::<S::Error>(Step::Some);
         depth.guard.some_level.set(Some(depth.level));
         let written = self.inner.serialize_some(&depth.limit(value));
         depth.guard.some_level.set(None);
@@ -155,7 +201,7 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
         value: &T,
     ) -> Result<S::Ok, S::Error> {
         self.note_part(variant);
-        self.depth.guard.note_variant(index);
+        self.depth.guard.note_variant::<S::Error>(index);
         let depth = self.depth.enter(S::Error::custom)?;
         self.inner
             .serialize_newtype_variant(name, index, variant, &depth.limit(value))
@@ -163,19 +209,21 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
 
     type SerializeMap = Limited<'g, S::SerializeMap>;
 
-    /// Serde writes a struct with a flattened field as a map of unknown length.
     #[inline]
     fn serialize_map(self, len: Option<usize>) -> Result<Self::SerializeMap, S::Error> {
+        // Serde writes a struct with a flattened field as a map of unknown length. Its decoder accepts
+        // any value, but shows that only if the flattened part is not empty.
         if len.is_none() {
-            self.depth.guard.look_up(Key::FLATTENED);
+            self.depth.guard.require_trial();
         }
+        self.depth.guard.step::<S::Error>(Step::Map);
         let depth = self.depth.enter(S::Error::custom)?;
         Ok(depth.limit(self.inner.serialize_map(len)?))
     }
 
     forward_containers! {
-        serialize_seq(len: Option<usize>) -> SerializeSeq;
-        serialize_tuple(len: usize) -> SerializeTuple;
+        serialize_seq(len: Option<usize>) -> SerializeSeq as Sequence;
+        serialize_tuple(len: usize) -> SerializeTuple as Tuple;
         serialize_tuple_struct(name: Name, len: usize) -> SerializeTupleStruct named name;
         serialize_struct(name: Name, len: usize) -> SerializeStruct named name;
         serialize_tuple_variant(name: Name, index: u32, variant: Name, len: usize) -> SerializeTupleVariant named variant for index;
@@ -183,8 +231,21 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
     }
 
     #[inline]
+    fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Result<S::Ok, S::Error> {
+        let mut items = items.into_iter();
+        let (len, len_max) = items.size_hint();
+        if byte_vec::is_slice::<I>() && self.takes_byte_vec(len) {
+            return byte_vec::serialize(&byte_vec::collect(items), self);
+        }
+
+        let mut sequence = self.serialize_seq(len_max.filter(|max| *max == len))?;
+        items.try_for_each(|item| sequence.serialize_element(&item))?;
+        SerializeSeq::end(sequence)
+    }
+
+    #[inline]
     fn collect_str<T: Display + ?Sized>(self, value: &T) -> Result<S::Ok, S::Error> {
-        self.note_part("&str");
+        self.note_leaf("&str");
         self.inner.collect_str(value)
     }
 
@@ -196,7 +257,7 @@ impl<'g, S: Serializer> Serializer for Limited<'g, S> {
 
 /// Implements the traits of containers, whose methods each write one nested value.
 macro_rules! containers {
-    ($($container:ident { $($method:ident($($key:ident)?))* })*) => {$(
+    ($($container:ident { $($method:ident($($key:ident)?) $(=> $step:ident)?)* })*) => {$(
         impl<C: $container> $container for Limited<'_, C> {
             type Ok = C::Ok;
             type Error = C::Error;
@@ -205,6 +266,7 @@ macro_rules! containers {
                 #[inline]
                 fn $method<T: Serialize + ?Sized>(&mut self, $($key: Name,)? value: &T) -> Result<(), C::Error> {
                     $(self.depth.guard.note_part::<C::Error>($key);)?
+                    $(self.depth.guard.step::<C::Error>(Step::$step);)?
                     self.inner.$method($($key,)? &self.depth.limit(value))
                 }
 
@@ -212,8 +274,7 @@ macro_rules! containers {
                     /// Postcard identifies fields by their position, so it cannot omit one.
                     fn skip_field(&mut self, $key: Name) -> Result<(), C::Error> {
                         if self.depth.guard.is_named {
-                            let guard = self.depth.guard;
-                            guard.look_up(guard.current_type.get().without($key));
+                            self.depth.guard.check_omitted::<C::Error>($key);
                             return self.inner.skip_field($key);
                         }
                         self.depth.guard.skipped_field.set(Some($key));
@@ -224,6 +285,7 @@ macro_rules! containers {
 
             #[inline]
             fn end(self) -> Result<C::Ok, C::Error> {
+                self.depth.guard.check_place::<C::Error>("end");
                 self.inner.end()
             }
         }
@@ -232,10 +294,40 @@ macro_rules! containers {
 
 containers! {
     SerializeSeq { serialize_element() }
-    SerializeTuple { serialize_element() }
-    SerializeTupleStruct { serialize_field() }
-    SerializeTupleVariant { serialize_field() }
+    SerializeTuple { serialize_element() => Element }
+    SerializeTupleStruct { serialize_field() => Element }
+    SerializeTupleVariant { serialize_field() => Element }
     SerializeStruct { serialize_field(key) }
     SerializeStructVariant { serialize_field(key) }
-    SerializeMap { serialize_key() serialize_value() }
+}
+
+impl<C: SerializeMap> SerializeMap for Limited<'_, C> {
+    type Ok = C::Ok;
+    type Error = C::Error;
+
+    #[inline]
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), C::Error> {
+        let guard = self.depth.guard;
+
+        // A tagged enum adds its tag to the map that it contains, whose own keys can repeat it.
+        if cast!(key, &str).is_ok() && guard.is_by_place::<C::Error>() {
+            guard.require_trial();
+        }
+
+        guard.advance::<C::Error>(Key::flipped);
+        let written = self.inner.serialize_key(&self.depth.limit(key));
+        guard.advance::<C::Error>(Key::flipped);
+        written
+    }
+
+    #[inline]
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), C::Error> {
+        self.inner.serialize_value(&self.depth.limit(value))
+    }
+
+    #[inline]
+    fn end(self) -> Result<C::Ok, C::Error> {
+        self.depth.guard.check_place::<C::Error>("end");
+        self.inner.end()
+    }
 }

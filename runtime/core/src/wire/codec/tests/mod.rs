@@ -1,3 +1,6 @@
+mod byte_vectors;
+mod proofs;
+
 use std::{collections::BTreeMap, net::Ipv4Addr, thread};
 
 use serde::{Deserialize, Serialize};
