@@ -4,7 +4,8 @@
 //! includes its child's serial number, so it never refers to a later child in the same slot. The
 //! counters are updated in [`Children::set_status`], the only place where a status changes.
 
-use std::collections::HashMap;
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, HashMap};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -300,6 +301,9 @@ pub(crate) struct Children<H, R> {
     by_id: HashMap<Arc<str>, u32>,
     /// How often the children use each ID. No child needs to have that ID.
     uses_by_id: HashMap<Box<str>, usize>,
+    /// The children whose exit may yet restart their group, lowest rank first. Some may be
+    /// outdated.
+    group_origins: BinaryHeap<Reverse<(u32, ChildKey)>>,
     /// The serial number of a new slot.
     first_serial: u32,
     first: u32,
@@ -326,6 +330,7 @@ impl<H, R> Children<H, R> {
             slots: Vec::new(),
             by_id: HashMap::new(),
             uses_by_id: HashMap::new(),
+            group_origins: BinaryHeap::new(),
             first_serial,
             first: NONE,
             last: NONE,
@@ -512,6 +517,30 @@ impl<H, R> Children<H, R> {
         self.uses_by_id.contains_key(id)
     }
 
+    /// Records that a child's exit may restart its group. A stale key has no effect.
+    pub(super) fn add_group_origin(&mut self, key: ChildKey) {
+        if self.get(key).is_some() {
+            let rank = self.slots[key.index()].rank;
+            self.group_origins.push(Reverse((rank, key)));
+        }
+    }
+
+    /// Returns the recorded origin that is earliest in start order. It may have been removed.
+    pub(super) fn first_group_origin(&self) -> Option<ChildKey> {
+        self.group_origins.peek().map(|Reverse((_, key))| *key)
+    }
+
+    pub(super) fn forget_first_group_origin(&mut self) {
+        self.group_origins.pop();
+    }
+
+    /// Sorts the origins again, after the ranks have changed.
+    fn rank_group_origins(&mut self) {
+        for Reverse((_, key)) in std::mem::take(&mut self.group_origins) {
+            self.add_group_origin(key);
+        }
+    }
+
     /// Sets a child's status. This is the only place where it changes. A stale key has no effect.
     pub(crate) fn set_status(&mut self, key: ChildKey, status: Status) {
         let Some(child) = self.get_mut(key) else {
@@ -631,6 +660,7 @@ impl<H, R> Children<H, R> {
         for index in in_order {
             self.link_last(index);
         }
+        self.rank_group_origins();
     }
 
     fn link_last(&mut self, index: u32) {
@@ -660,6 +690,7 @@ impl<H, R> Children<H, R> {
             slot.rank = self.ranks_given;
             next = slot.later;
         }
+        self.rank_group_origins();
     }
 
     /// Takes the children that may have changed since the last call or, if `is_idle`, since the
@@ -750,6 +781,25 @@ mod tests {
         }
         assert_eq!((ids(&children), children.len()), (String::new(), 0));
         assert_eq!((children.first(), children.last()), (None, None));
+    }
+
+    #[test]
+    fn group_origins_follow_the_start_order() {
+        let mut children = Children::<(), ()>::new(true, 0);
+        let add = |id| children.push(ChildSpec::worker(id), ());
+        let [a, b, c] = ["a", "b", "c"].map(add).map(Option::unwrap);
+        for key in [c, a, b] {
+            children.add_group_origin(key);
+        }
+        assert_eq!(children.first_group_origin(), Some(a));
+
+        children.ranks_given = u32::MAX - 1;
+        children.reorder(&[c, b]);
+        assert_eq!(children.first_group_origin(), Some(c));
+        children.forget_first_group_origin();
+        assert_eq!(children.first_group_origin(), Some(b));
+        children.forget_first_group_origin();
+        assert_eq!(children.first_group_origin(), Some(a));
     }
 
     #[test]

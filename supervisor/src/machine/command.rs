@@ -142,7 +142,7 @@ impl<H, R> Command<H, R> {
     #[inline(always)]
     pub(super) fn try_map_handle<G>(
         self,
-        convert: impl FnOnce(H) -> Option<G>,
+        convert: impl FnOnce(ChildKey, H) -> Option<G>,
     ) -> Option<Command<G, R>> {
         Some(match self {
             Command::Remove {
@@ -152,7 +152,7 @@ impl<H, R> Command<H, R> {
                 role,
             } => Command::Remove {
                 child,
-                handle: convert(handle)?,
+                handle: convert(child, handle)?,
                 restarts,
                 role,
             },

@@ -59,6 +59,7 @@ mod operation;
 mod out_of_turn;
 mod own_restart;
 mod reason;
+mod removed;
 mod restart;
 mod restarting;
 mod settling;

@@ -175,7 +175,7 @@ impl<H, R: Reason> Machine<H, R> {
     /// Records that a child has exited unasked, and may restart its group.
     pub(super) fn note_group_origin(&mut self, exited: ChildKey) {
         if self.takes_siblings(exited) {
-            self.group_origins.push(exited);
+            self.children.add_group_origin(exited);
             self.join_restart_group(exited);
         }
     }
@@ -185,30 +185,14 @@ impl<H, R: Reason> Machine<H, R> {
     ///
     /// A membership lasts until the next start, so only the children that the restart stops may join.
     pub(super) fn join_start_in_progress(&mut self, now: Duration) {
-        while self
-            .group_origins
-            .last()
-            .is_some_and(|key| !self.awaits_own_restart(*key))
-        {
-            self.group_origins.pop();
-        }
         let joined_from = self.delayed_group.take();
-        let Some(starting) = self.awaited_start() else {
+
+        // The group of the earliest origin includes those of the others.
+        let Some(origin) = self.earliest_due_origin(now) else {
             return;
         };
-        let delays = |origin: &ChildKey| {
-            self.is_group_restart_due(*origin, now) && self.is_in_group_of(*origin, starting)
-        };
-        // The group of the earliest origin includes those of the others.
-        let earlier = |one, other| {
-            if self.children.is_before(one, other) {
-                one
-            } else {
-                other
-            }
-        };
-        let origins = self.group_origins.iter().copied().filter(delays);
-        let Some(origin) = origins.reduce(earlier) else {
+        let starting = self.awaited_start();
+        let Some(starting) = starting.filter(|key| self.is_in_group_of(origin, *key)) else {
             return;
         };
         self.join_delayed_group(origin, joined_from);
@@ -220,6 +204,20 @@ impl<H, R: Reason> Machine<H, R> {
         members.sort_unstable();
         for key in members.into_iter().chain([starting]) {
             self.join_restart_group(key);
+        }
+    }
+
+    /// Returns the earliest child in start order whose group restart is due.
+    ///
+    /// The origins before it are forgotten, so that each further event does not visit them again.
+    /// They can become due only through another exit or the end of a pause, which record them anew.
+    fn earliest_due_origin(&mut self, now: Duration) -> Option<ChildKey> {
+        loop {
+            let origin = self.children.first_group_origin()?;
+            if self.is_group_restart_due(origin, now) {
+                return Some(origin);
+            }
+            self.children.forget_first_group_origin();
         }
     }
 

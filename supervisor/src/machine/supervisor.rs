@@ -12,6 +12,7 @@ use super::draining::{Drain, DrainCommand, Intake};
 use super::exclusion::Exclusions;
 use super::intensity::RestartLog;
 use super::needs::Pause;
+use super::removed::RemovedChildren;
 use super::together::Together;
 use super::{
     AdminError, Answer, CallId, Child, ChildCounts, ChildKey, ChildSpec, Command, Event, ExitCause,
@@ -32,15 +33,10 @@ pub struct Machine<H, R> {
     /// Whether this is the supervisor's first incarnation, and no retry follows if its start fails.
     pub(super) is_first_run: bool,
     pub(super) random: Random,
-    /// Removed children whose `Remove` command has not been polled yet. They remain accessible
-    /// until then. Commands are polled in order of removal, so a lookup finds its child at the
-    /// front.
-    removed: VecDeque<(ChildKey, Child<H, R>)>,
+    removed: RemovedChildren<H, R>,
     pub(super) drain: Drain<R>,
     pub(super) together: Together,
     pub(super) exclusions: Exclusions,
-    /// The children whose exit may yet restart their group, oldest first. Some may be outdated.
-    pub(super) group_origins: Vec<ChildKey>,
     /// The first child of the group that has joined because its restart waits for a start.
     pub(super) delayed_group: Option<ChildKey>,
     /// Whether a child has stopped permanently during the shutdown, and released its channels.
@@ -185,11 +181,10 @@ impl<H, R: Reason> Machine<H, R> {
             is_first_run: true,
             activity: Activity::NotBegun,
             random: Random::new(seed),
-            removed: VecDeque::new(),
+            removed: RemovedChildren::new(),
             drain: Drain::new(),
             together: Together::default(),
             exclusions: Exclusions::default(),
-            group_origins: Vec::new(),
             delayed_group: None,
             has_released_child: false,
             inbox: VecDeque::new(),
@@ -281,22 +276,14 @@ impl<H, R: Reason> Machine<H, R> {
     /// Returns a child, or `None` once its [`Command::Remove`] has been polled.
     #[must_use]
     pub fn child(&self, key: ChildKey) -> Option<&Child<H, R>> {
-        self.children.get(key).or_else(|| {
-            let removed = self.removed.iter().find(|(removed, _)| *removed == key);
-            removed.map(|(_, child)| child)
-        })
+        self.children.get(key).or_else(|| self.removed.get(key))
     }
 
     /// Returns the handle that the driver supplied with a child.
     #[must_use]
     pub fn handle_mut(&mut self, key: ChildKey) -> Option<&mut H> {
-        let child = match self.children.get_mut(key) {
-            Some(child) => Some(child),
-            None => {
-                let removed = self.removed.iter_mut().find(|(removed, _)| *removed == key);
-                removed.map(|(_, child)| child)
-            }
-        };
+        let child = self.children.get_mut(key);
+        let child = child.or_else(|| self.removed.get_mut(key));
         child.map(|child| &mut child.handle)
     }
 
@@ -476,6 +463,10 @@ impl<H, R: Reason> Machine<H, R> {
                 TimerSubject::Together => self.handle_shared_deadline(timer, now),
                 TimerSubject::Deadline(child) => self.handle_deadline(child, timer, now),
                 TimerSubject::Backoff(child) => {
+                    // An origin is forgotten during its pause; see `earliest_due_origin`.
+                    if self.takes_siblings(child) {
+                        self.children.add_group_origin(child);
+                    }
                     self.inbox.push_back(Message::BackoffOver { child, timer })
                 }
             },
@@ -540,7 +531,7 @@ impl<H, R: Reason> Machine<H, R> {
         }
         match self.commands.pop_front()? {
             Output::Command(command) => command
-                .try_map_handle(|Removed| Some(self.removed.pop_front()?.1.handle))
+                .try_map_handle(|key, Removed| self.removed.take_handle(key))
                 .map(Output::Command),
             Output::Drain(command) => Some(Output::Drain(command)),
         }
@@ -779,7 +770,7 @@ impl<H, R: Reason> Machine<H, R> {
             }
             let restarts = child.restarts;
             let role = child.spec.role;
-            self.removed.push_back((key, child));
+            self.removed.insert(key, child);
             self.command(Command::Remove {
                 child: key,
                 handle: Removed,

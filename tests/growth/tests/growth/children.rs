@@ -22,6 +22,9 @@ crate::meter::linear![
     listed_children_that_are_stuck,
     changed_children_with_dependencies,
     group_restarts,
+    group_that_fails_during_its_start,
+    temporary_children_that_fail_during_a_start,
+    group_that_grows_during_its_backoffs,
     group_that_fails_permanently,
     recycled_children,
     stuck_intake,
@@ -155,6 +158,46 @@ async fn group_restarts(size: usize) {
         settle().await;
         assert!(actors.iter().all(|actor| actor.incarnation() > 1));
     }
+}
+
+/// Returns a child whose first incarnation fails as soon as it has started.
+fn fails_once(number: usize) -> Child {
+    Child::actor(number.to_string(), |init| async move {
+        if init.incarnation() == 1 {
+            tell(&init.myself(), Msg::Fail);
+        }
+        Ok(Member)
+    })
+}
+
+async fn group_that_fails_during_its_start(size: usize) {
+    for supervisor in [
+        Supervisor::one_for_all("app"),
+        Supervisor::rest_for_one("app"),
+    ] {
+        let tree = start(supervisor.children((0..size).map(fails_once))).await;
+        settle().await;
+        let actors = listed(&tree, size);
+        assert!(actors.iter().all(|actor| actor.incarnation() == 2));
+    }
+}
+
+async fn temporary_children_that_fail_during_a_start(size: usize) {
+    let temporary = (1..size).map(|number| fails_once(number).restart(Restart::Temporary));
+    let group = Supervisor::one_for_all("app").child(fails_once(0));
+    let tree = start(group.children(temporary)).await;
+    settle().await;
+    assert_eq!(tree.count_children().await.unwrap().specs, 1);
+}
+
+async fn group_that_grows_during_its_backoffs(size: usize) {
+    let tree = start(Supervisor::rest_for_one("app")).await;
+    for number in 0..size {
+        let child = fails_once(number).backoff(Backoff::constant(HOUR));
+        tree.start_child(child).await.unwrap();
+        settle().await;
+    }
+    assert_eq!(active(&tree).await, 0);
 }
 
 async fn group_that_fails_permanently(size: usize) {
