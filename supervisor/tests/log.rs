@@ -4,10 +4,10 @@ use std::fmt;
 
 use tracing::Level;
 use treewarden_runtime::Failure;
-use treewarden_supervisor::{Child, Need, Supervisor};
+use treewarden_supervisor::{Child, Need, Restart, Supervisor};
 use treewarden_testkit::LogCapture;
 
-use crate::common::{a_life, live, settle, system};
+use crate::common::{Log, Order, a_life, live, puppet, settle, system};
 
 /// Returns the level and message of each line.
 fn messages(log: &LogCapture) -> Vec<String> {
@@ -44,6 +44,38 @@ async fn each_event_is_logged_with_its_path_and_level() {
             "WARN /app/slow was stopped, but exited abnormally: killed; it was handling busy",
         ]
     );
+}
+
+/// Returns the first line about an added child after it has received the command.
+async fn line_after(supervisor: Supervisor, restart: Restart, order: Order) -> String {
+    let tree = supervisor.start(&system()).await.unwrap();
+    let child = tree.start_child(puppet("job", &Log::default()).restart(restart));
+    let actor = child.await.unwrap().actor::<Order>().unwrap();
+
+    let log = LogCapture::start(Level::DEBUG);
+    actor.tell(order).await.unwrap();
+    settle().await;
+    messages(&log).remove(0)
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_the_routine_exit_of_a_numbered_child_is_a_debug_line() {
+    let dynamic = || Supervisor::dynamic("app");
+    for restart in [Restart::Temporary, Restart::Transient] {
+        let line = line_after(dynamic(), restart, Order::Stop).await;
+        assert!(
+            line.starts_with("DEBUG /app/job#1 exited: normal"),
+            "{line}"
+        );
+        let line = line_after(dynamic(), restart, Order::Fail).await;
+        assert!(line.starts_with("WARN /app/job#1 exited: failed"), "{line}");
+    }
+
+    let line = line_after(dynamic(), Restart::Permanent, Order::Stop).await;
+    assert!(line.starts_with("INFO /app/job#1 exited: normal"), "{line}");
+    let listed = Supervisor::one_for_one("app");
+    let line = line_after(listed, Restart::Temporary, Order::Stop).await;
+    assert!(line.starts_with("INFO /app/job exited: normal"), "{line}");
 }
 
 #[tokio::test(start_paused = true)]

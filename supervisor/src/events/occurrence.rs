@@ -1,12 +1,16 @@
 //! Converts the events of trees into [system events](treewarden_runtime::System::emit_event).
 
+use std::fmt::Write;
 use std::sync::Arc;
 
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Severity, SystemEvent, keys};
 
-use super::report::{TreeEvent, escalation};
+use super::report::{TreeEvent, WithoutPath, escalation};
 use crate::machine::{Exceeded, Report};
+
+/// The capacity that holds the text of a routine start or exit, so that it is allocated once.
+const ROUTINE_TEXT_BYTES: usize = 32;
 
 /// Converts a tree event. Returns `None` if another event covers it.
 ///
@@ -102,9 +106,10 @@ pub(crate) fn of_event(event: &TreeEvent, exceeded: Option<Exceeded>) -> Option<
     let text = in_words(|| match (&event.report, &exceeded) {
         (Report::Escalated { reason, .. }, Some(exceeded)) => escalation(exceeded, reason),
         _ => {
-            let text = event.to_string();
-            let without_path = text.strip_prefix(&*event.path);
-            without_path.map_or(text.clone(), |text| text.trim_start().into())
+            let mut text = String::with_capacity(ROUTINE_TEXT_BYTES);
+            // Only the `Display` of a user's error can fail, and the text up to there is still useful.
+            let _ = write!(text, "{}", WithoutPath(event));
+            text
         }
     });
 

@@ -15,6 +15,11 @@ const PERIOD: Duration = Duration::from_secs(60);
 /// The number of warnings of one kind that are logged in each period.
 const LOGGED_MAX: u64 = 10;
 
+/// Returns whether the child or one of its ancestors is one of many with the same name.
+pub(crate) fn is_numbered(path: &str) -> bool {
+    path.contains('#')
+}
+
 /// Returns a path without the numbers that tell children of one name apart.
 pub(crate) fn without_numbers(path: &str) -> String {
     let names = path.split('/').map(|name| match name.rsplit_once('#') {

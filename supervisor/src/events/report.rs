@@ -32,9 +32,18 @@ pub struct TreeEvent {
 impl fmt::Display for TreeEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} ", self.path)?;
+        WithoutPath(self).fmt(f)
+    }
+}
 
-        let label = self.suspect.as_ref().map(|suspect| suspect.label);
-        match &self.report {
+/// The text of an event that follows its path.
+pub(crate) struct WithoutPath<'a>(pub(crate) &'a TreeEvent);
+
+impl fmt::Display for WithoutPath<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let WithoutPath(event) = self;
+        let label = event.suspect.as_ref().map(|suspect| suspect.label);
+        match &event.report {
             Report::Started { generation, .. } => write!(f, "started, incarnation {generation}"),
             Report::Ignored { .. } => f.write_str("declined to start"),
             Report::StartFailed { reason, .. } => {

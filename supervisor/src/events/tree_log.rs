@@ -13,7 +13,7 @@ use treewarden_runtime::plumbing::{Owner, QueueStatus, contain, log_drop_panic};
 use treewarden_runtime::{ExitReason, Panic, Suspect, System};
 
 use super::occurrence;
-use super::repeats::Repeats;
+use super::repeats::{Repeats, is_numbered};
 use super::report::{Handling, ShutdownReport, Stall, TreeEvent, escalation};
 use crate::machine::{Exceeded, Report};
 use crate::spec::tuning::Tune;
@@ -139,6 +139,15 @@ impl ShutdownRecord {
     }
 }
 
+/// What the supervisor knows about an event, beyond its report.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Circumstances {
+    /// The values of the limit, if the event is an escalation.
+    pub(crate) exceeded: Option<Exceeded>,
+    /// Whether the child is restarted even after an orderly exit.
+    pub(crate) is_permanent: bool,
+}
+
 impl TreeLog {
     pub(crate) fn new(system: System, tune: Option<Arc<dyn Tune>>) -> Self {
         Self(Arc::new(Inner {
@@ -163,22 +172,21 @@ impl TreeLog {
     }
 
     pub(crate) fn record(&self, event: TreeEvent) {
-        self.record_with(event, None);
+        self.record_with(event, Circumstances::default());
     }
 
-    /// Records an event. `exceeded` adds the limit's values to the log line of an escalation.
-    pub(crate) fn record_with(&self, event: TreeEvent, exceeded: Option<Exceeded>) {
+    pub(crate) fn record_with(&self, event: TreeEvent, circumstances: Circumstances) {
         // Formatting the user's error may panic, which must not crash the supervisor.
         let logged = contain(|| {
             if self.admit_to_log(&event) {
-                log(&event, exceeded);
+                log(&event, circumstances);
             }
         });
         if logged.is_err() {
             tracing::error!(target: LOG_TARGET, path = %event.path, "its failure cannot be shown: the `Display` of the error panicked");
         }
         if self.0.system.has_event_sink()
-            && let Some(occurrence) = occurrence::of_event(&event, exceeded)
+            && let Some(occurrence) = occurrence::of_event(&event, circumstances.exceeded)
         {
             self.0.system.emit_event(|| occurrence);
         }
@@ -213,7 +221,7 @@ impl TreeLog {
             Report::Unfinished { .. } => "did not finish its work",
             _ => return true,
         };
-        !event.path.contains('#') || self.repeats().admit(&event.path, what)
+        !is_numbered(&event.path) || self.repeats().admit(&event.path, what)
     }
 
     /// Starts recording the shutdown of the supervisor at this path, whether or not it was
@@ -381,7 +389,7 @@ impl Owner for Blame {
 }
 
 /// Logs one line for the event, with the path as a field. The level reflects its severity.
-fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
+fn log(event: &TreeEvent, circumstances: Circumstances) {
     let path = &*event.path;
     match &event.report {
         // A crash is visible at this level, so the recovery must be too.
@@ -398,8 +406,15 @@ fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
         | Report::AutoShutdown { .. } => {
             tracing::info!(target: LOG_TARGET, path, "{event}")
         }
+
+        // A server has a numbered child for each job or connection, whose end is as routine as its
+        // start. The exit of a permanent child is the cause of a restart, which is logged too.
         Report::Exited { reason, .. } if reason.is_orderly() => {
-            tracing::info!(target: LOG_TARGET, path, "{event}")
+            if is_numbered(path) && !circumstances.is_permanent {
+                tracing::debug!(target: LOG_TARGET, path, "{event}")
+            } else {
+                tracing::info!(target: LOG_TARGET, path, "{event}")
+            }
         }
 
         // These are only warnings, because the supervisor can still handle them.
@@ -421,7 +436,7 @@ fn log(event: &TreeEvent, exceeded: Option<Exceeded>) {
 
         // These are errors, because this supervisor has no remedy left.
         Report::Escalated { limit, reason, .. } => {
-            let line = match &exceeded {
+            let line = match &circumstances.exceeded {
                 Some(exceeded) => escalation(exceeded, reason),
                 None => escalation(limit, reason),
             };

@@ -10,6 +10,7 @@ use treewarden_runtime::{Dispatcher, Failure, HandlerBudget, Mailbox, Panic};
 
 use super::kind::{ChildContext, ChildKind, ChildOptions};
 use crate::driver::ChildSite;
+use crate::events::repeats::is_numbered;
 use crate::events::tree_log::{Blame, TreeLog};
 use crate::machine::{Backoff, ChildRole, ChildSpec, QueueFate, Restart, Shutdown};
 use crate::policy::{Memory, Need, Recycle};
@@ -424,7 +425,7 @@ const FOR_ACTORS: &str =
 #[cold]
 pub(crate) fn warn_of_ignored(log: &TreeLog, path: &str, setting: &str, reason: &str) {
     // A dynamic supervisor may start thousands of children from one specification.
-    if !path.contains('#') || log.repeats().admit(path, "ignored a setting") {
+    if !is_numbered(path) || log.repeats().admit(path, "ignored a setting") {
         tracing::warn!(path, "{path} ignores its setting `{setting}`: {reason}");
     }
 }

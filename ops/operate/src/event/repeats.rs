@@ -8,12 +8,12 @@
 //!   merged as `/app/sessions/*`. A mass failure therefore cannot fill the log.
 
 use std::{
-    collections::HashMap,
-    hash::{DefaultHasher, Hash, Hasher},
+    hash::BuildHasher,
     sync::Arc,
     time::{Duration, SystemTime},
 };
 
+use foldhash::{HashMap, quality::RandomState};
 use treewarden_runtime::{Severity, SystemEvent};
 
 use super::log::since;
@@ -38,6 +38,8 @@ pub(super) enum Seen {
 
 #[derive(Default)]
 pub(super) struct Repeats {
+    /// It is fast, because each start and each exit of a child is an event.
+    hasher: RandomState,
     /// The latest occurrence of each event, by a hash of the event and its path.
     events: HashMap<u64, Last>,
     /// By supervisor: how many children got their own event, and since when.
@@ -63,7 +65,7 @@ impl Repeats {
         } else {
             ""
         };
-        let key = key_of(&occurrence.path, occurrence, text);
+        let key = self.key_of(&occurrence.path, occurrence, text);
         if let Some(number) = self.again(key, at) {
             return Seen::Again(number);
         }
@@ -76,7 +78,8 @@ impl Repeats {
         else {
             return Seen::New(key);
         };
-        let siblings = self.siblings.entry(key_of(parent, occurrence, ""));
+        let siblings_key = self.key_of(parent, occurrence, "");
+        let siblings = self.siblings.entry(siblings_key);
         let (sibling_count, window_start) = siblings.or_insert((0, at));
         if since(*window_start, at) > WINDOW {
             *sibling_count = 0;
@@ -87,15 +90,20 @@ impl Repeats {
             return Seen::New(key);
         }
 
-        let path = format!("{parent}/*");
-        let key = key_of(&path, occurrence, "");
+        // The parent may have the same event itself, which `siblings_key` would identify too.
+        let key = self.hasher.hash_one(siblings_key);
         match self.again(key, at) {
             Some(number) => Seen::Again(number),
             None => Seen::Many {
-                path: path.into(),
+                path: format!("{parent}/*").into(),
                 key,
             },
         }
+    }
+
+    fn key_of(&self, path: &str, occurrence: &SystemEvent, text: &str) -> u64 {
+        let subject = (path, occurrence.kind, occurrence.reason, text);
+        self.hasher.hash_one(subject)
     }
 
     fn again(&mut self, key: u64, at: SystemTime) -> Option<u64> {
@@ -133,10 +141,4 @@ impl Repeats {
             }
         }
     }
-}
-
-fn key_of(path: &str, occurrence: &SystemEvent, text: &str) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    (path, occurrence.kind, occurrence.reason, text).hash(&mut hasher);
-    hasher.finish()
 }

@@ -11,6 +11,7 @@ use crate::driver::SupervisorCell;
 use crate::error::{GaveUp, StartError};
 use crate::events::occurrence::in_words;
 use crate::events::report::{ShutdownReport, TreeEvent, state_of};
+use crate::events::tree_log::Circumstances;
 use crate::machine::{
     Answer, ChildKey, ChildRole, Command, DrainCommand, Escalation, ExitCause, LOOK_EVERY, Mark,
     Output, Reason, Report, Restart,
@@ -257,6 +258,8 @@ impl Core {
         report: Report<ExitReason>,
     ) {
         let is_stopping = self.machine.stop_cause().is_some();
+        let spec = self.machine.child(child).map(|child| child.spec());
+        let is_permanent = spec.is_some_and(|spec| spec.restart == Restart::Permanent);
         let Some(entry) = self.machine.handle_mut(child) else {
             return;
         };
@@ -322,7 +325,11 @@ impl Core {
             report,
             suspect,
         };
-        cell.log.record_with(event, exceeded);
+        let circumstances = Circumstances {
+            exceeded,
+            is_permanent,
+        };
+        cell.log.record_with(event, circumstances);
     }
 
     /// Returns how the supervisor ends, once the machine has commanded its exit and the one-shot
