@@ -49,7 +49,7 @@ pub(super) fn serialize<S: Serializer>(
     if is_binary::<S::Error>(depth) {
         serializer.inner.serialize_bytes(bytes)
     } else {
-        trial::note_encoded_list(bytes.len());
+        trial::note_encoded_list(bytes);
         serializer.inner.collect_seq(bytes)
     }
 }
@@ -109,7 +109,7 @@ impl<'de> Visitor<'de> for BinaryOrList {
     fn visit_seq<A: SeqAccess<'de>>(self, list: A) -> Result<Vec<u8>, A::Error> {
         let bytes = Vec::deserialize(SeqAccessDeserializer::new(list))?;
         if bytes.len() >= BYTES_MIN {
-            trial::note_decoded_list(bytes.len());
+            trial::note_decoded_list(&bytes);
         }
         Ok(bytes)
     }

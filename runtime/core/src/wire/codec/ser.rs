@@ -1,6 +1,6 @@
 //! The depth limit for serde's encoding traits.
 
-use std::fmt::Display;
+use std::{any::type_name, fmt::Display};
 
 use castaway::cast;
 use serde::ser::{
@@ -38,7 +38,10 @@ impl<T: Serialize + ?Sized> Serialize for Limited<'_, &T> {
 
         guard.current_type.set(outer);
         if const { named::is_possible::<S::Error>() } {
-            guard.place.set(place);
+            // An adjacent tag is a value of its own, but the content follows from its place.
+            if !type_name::<T>().ends_with("::AdjacentlyTaggedEnumVariant") {
+                guard.place.set(place);
+            }
             guard.proof.set(proof);
         }
         written

@@ -15,6 +15,7 @@
 use std::{
     cell::{Cell, RefCell},
     collections::BTreeSet,
+    hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, Mutex},
 };
@@ -107,7 +108,7 @@ struct Shape {
     variants: u64,
     /// The number of JSON values in it, including nested ones.
     json_values: u64,
-    /// A hash of the lengths of the long byte vectors that it has as lists.
+    /// A hash of the long byte vectors that it has as lists.
     lists: u64,
 }
 
@@ -120,9 +121,11 @@ impl Shape {
     };
 }
 
-/// Starts the shape of a new message.
+/// Starts a new message.
 #[inline]
 pub(in crate::wire) fn begin() {
+    // An earlier message may have failed before its trial, which this one must not replace.
+    skip();
     SHAPE.store(Shape::EMPTY);
 }
 
@@ -174,18 +177,19 @@ pub(super) fn note_encoded_json() {
     SHAPE.store(shape);
 }
 
-pub(super) fn note_encoded_list(len: usize) {
+pub(super) fn note_encoded_list(bytes: &[u8]) {
     let mut shape = SHAPE.load();
-    shape.lists = with_list(shape.lists, len);
+    shape.lists = with_list(shape.lists, bytes);
     SHAPE.store(shape);
 }
 
-pub(super) fn note_decoded_list(len: usize) {
-    Decoding::update(|decoding| decoding.lists = with_list(decoding.lists, len));
+pub(super) fn note_decoded_list(bytes: &[u8]) {
+    Decoding::update(|decoding| decoding.lists = with_list(decoding.lists, bytes));
 }
 
-fn with_list(hash: u64, len: usize) -> u64 {
-    hash.wrapping_add((len as u64).wrapping_pow(2))
+/// The length alone would let one vector stand for another, such as a key for a checksum.
+fn with_list(hash: u64, bytes: &[u8]) -> u64 {
+    hash.wrapping_add(BuildHasherDefault::<DefaultHasher>::new().hash_one(bytes))
 }
 
 /// Adds a value in MessagePack to the shape of the current message.
@@ -342,6 +346,9 @@ pub fn run(
             if accepts_any && decoded_shape.names != shape.names {
                 return Err(Failed::Changed);
             }
+
+            // An empty JSON value can pass as an earlier untagged variant, but others would not.
+            decoding.has_choice |= decoded_shape.json_values != shape.json_values;
         } else if may_have_changed {
             // Without the comparison, no place is proven.
             decoding.has_choice = true;

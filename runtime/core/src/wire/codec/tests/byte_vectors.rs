@@ -15,6 +15,13 @@ use super::{
 
 const LEN: usize = 1000;
 
+/// Decodes a vector from serde's buffer.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Body {
+    List(Vec<u8>),
+}
+
 /// Returns bytes that take two bytes each in a list, and are valid UTF-8.
 fn bytes() -> Vec<u8> {
     "é".repeat(LEN / 2).into()
@@ -82,11 +89,6 @@ fn proof_of_its_type_does_not_make_a_vector_a_binary() {
         #[serde(deserialize_with = "buffered")]
         body: Option<Vec<u8>>,
     }
-    #[derive(Deserialize)]
-    #[serde(untagged)]
-    enum Body {
-        List(Vec<u8>),
-    }
     fn buffered<'de, D: Deserializer<'de>>(body: D) -> Result<Option<Vec<u8>>, D::Error> {
         Ok(Option::deserialize(body)?.map(|Body::List(list)| list))
     }
@@ -116,4 +118,39 @@ fn value_that_is_no_message_keeps_its_list() {
     assert!(becomes_binary(&bytes()));
     let list = rmp_serde::to_vec(&bytes()).unwrap();
     assert_eq!(named::to_vec(&bytes()), Ok(list));
+}
+
+#[test]
+fn array_that_decodes_as_a_vector_proves_no_other_vector() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(try_from = "Vec<u8>")]
+    struct Key([u8; 32]);
+
+    impl TryFrom<Vec<u8>> for Key {
+        type Error = &'static str;
+
+        fn try_from(bytes: Vec<u8>) -> Result<Self, Self::Error> {
+            bytes.try_into().map(Self).or(Err("a key has 32 bytes"))
+        }
+    }
+
+    send(&(Key([1; 32]), tagged(vec![2_u8; 32])));
+    assert!(!becomes_binary(&(Key([1; 32]), tagged(bytes()))));
+}
+
+#[test]
+fn adjacently_tagged_variants_have_separate_proofs() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(tag = "type", content = "content")]
+    enum Upload {
+        Plain(Vec<u8>),
+        Buffered(#[serde(deserialize_with = "buffered")] Vec<u8>),
+    }
+    fn buffered<'de, D: Deserializer<'de>>(body: D) -> Result<Vec<u8>, D::Error> {
+        Body::deserialize(body).map(|Body::List(list)| list)
+    }
+
+    assert!(becomes_binary(&Upload::Plain(bytes())));
+    send(&Upload::Buffered(vec![1]));
+    assert!(!becomes_binary(&Upload::Buffered(bytes())));
 }

@@ -1,8 +1,8 @@
 //! Which messages skip their trial. Each test has its own thread, and so starts without proofs.
 
-use std::{collections::BTreeMap, fmt::Debug};
+use std::{collections::BTreeMap, fmt::Debug, panic::catch_unwind};
 
-use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned, de::Error};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned, de::Error};
 use serde_json::{Value, json};
 
 use super::super::{named, to_flavor, trial};
@@ -264,4 +264,34 @@ fn handwritten_choice_is_never_proven() {
         }
     }
     assert_refused_after(&[Amount::Large(300)], Amount::Large(5));
+}
+
+#[test]
+fn json_that_arrives_as_an_earlier_variant_is_not_proven() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Data {
+        Ids { data: Vec<u32> },
+        Raw { data: Value },
+    }
+
+    // Two empty lists cannot be told apart.
+    named::to_tried_vec(&Data::Raw { data: json!([]) }).unwrap();
+    let data = json!([1, 2]);
+    assert!(named::to_tried_vec(&Data::Raw { data }).is_err());
+}
+
+#[test]
+fn message_that_was_never_tried_gets_no_proof_from_the_next() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Fuse(#[serde(serialize_with = "blow_if_set")] bool);
+
+    fn blow_if_set<S: Serializer>(is_set: &bool, serializer: S) -> Result<S::Ok, S::Error> {
+        assert!(!is_set, "on purpose");
+        serializer.serialize_bool(*is_set)
+    }
+
+    catch_unwind(|| send(&(tagged(1_u128), Fuse(true)))).unwrap_err();
+    send(&[1_u64]);
+    assert!(named::to_tried_vec(&(tagged(1_u128), Fuse(false))).is_err());
 }
