@@ -45,6 +45,18 @@ async fn spawned_future_runs_at_once_and_is_removed_when_done() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn spawned_future_starts_and_leaves_without_the_supervisors_task() {
+    let tree = start(Supervisor::one_for_one("app")).await;
+    let spawned = tree.spawn("job", || async {});
+    assert_eq!(tree.inspect().children.len(), 1);
+
+    // This task runs right after that of the future.
+    let is_finished = tokio::spawn(async move { spawned.is_finished() });
+    assert!(is_finished.await.unwrap());
+    assert!(tree.inspect().children.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
 async fn failing_future_is_restarted_alone_without_limit() {
     let log = Log::default();
     let tree = start(Supervisor::one_for_all("app").child(puppet("a", &log))).await;

@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use tokio::sync::{oneshot, watch};
+use tokio::sync::oneshot;
 use treewarden_runtime::ExitReason;
 use treewarden_runtime::host::{Life, Observer};
 
-use super::command::ChildCommand;
+use super::command::{ChildCommand, CommandReceiver};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
@@ -107,20 +107,19 @@ impl Turn {
 
 /// Returns whether an incarnation has been killed. A kind checks that before it calls the
 /// program's factory, because the supervisor may have abandoned it while it waited for its turn.
-pub(super) fn is_killed(commands: &watch::Receiver<ChildCommand>) -> bool {
-    *commands.borrow() == ChildCommand::Kill
+pub(super) fn is_killed(commands: &CommandReceiver) -> bool {
+    commands.latest() == ChildCommand::Kill
 }
 
 /// Waits for a command that is stronger than `last_command`. A dropped sender counts as a stop
 /// command.
 pub(super) async fn next_command(
-    commands: &mut watch::Receiver<ChildCommand>,
+    commands: &CommandReceiver,
     last_command: ChildCommand,
 ) -> ChildCommand {
-    let given = commands.wait_for(|command| *command > last_command).await;
-    match given.map(|command| *command) {
-        Ok(command) => command,
-        Err(_) if last_command == ChildCommand::Run => ChildCommand::Stop,
-        Err(_) => std::future::pending().await,
+    match commands.stronger_than(last_command).await {
+        Some(command) => command,
+        None if last_command == ChildCommand::Run => ChildCommand::Stop,
+        None => std::future::pending().await,
     }
 }

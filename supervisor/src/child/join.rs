@@ -7,13 +7,12 @@ use std::borrow::Cow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 
-use tokio::sync::watch;
 use tokio::task::{JoinError, JoinHandle};
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure, Panic};
 
-use super::command::{ChildCommand, CommandSender};
+use super::command::{ChildCommand, CommandReceiver, CommandSender};
 use super::incarnation::{IncarnationReporter, Turns, is_killed, next_command};
 use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
@@ -102,7 +101,7 @@ impl<E> Drop for Joined<E> {
 
 async fn run<E: Into<Failure>>(
     spawner: &Mutex<Spawner<E>>,
-    mut commands: watch::Receiver<ChildCommand>,
+    commands: CommandReceiver,
     restart: Restart,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
@@ -121,7 +120,7 @@ async fn run<E: Into<Failure>>(
         tokio::select! {
             biased;
             ended = &mut joined.0 => break ended,
-            command = next_command(&mut commands, last_command) => {
+            command = next_command(&commands, last_command) => {
                 last_command = command;
                 joined.0.abort();
             }

@@ -19,14 +19,14 @@ use std::time::Duration;
 use ::ractor::{
     Actor, ActorCell, ActorId, ActorProcessingErr, ActorRef, ActorStatus, SupervisionEvent,
 };
-use tokio::sync::{mpsc, watch};
+use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 use treewarden_base::duration::capped;
 use treewarden_base::sync::MutexExt;
 use treewarden_runtime::plumbing::contain;
 use treewarden_runtime::{ExitReason, Failure};
 
-use super::command::{ChildCommand, CommandSender};
+use super::command::{ChildCommand, CommandReceiver, CommandSender};
 use super::incarnation::{IncarnationReporter, Turns, is_killed, next_command};
 use super::task::poll_caught;
 use crate::machine::{Restart, Shutdown};
@@ -138,7 +138,7 @@ impl Terms {
 /// Runs one incarnation until it exits, and returns the reason.
 async fn run(
     factory: &Mutex<RactorFactory>,
-    mut commands: watch::Receiver<ChildCommand>,
+    commands: CommandReceiver,
     terms: Terms,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
@@ -149,7 +149,7 @@ async fn run(
     };
 
     let mut descendants = Descendants::default();
-    let reason = match start(factory, &sentinel, &mut commands).await {
+    let reason = match start(factory, &sentinel, &commands).await {
         Ok(actor) => {
             // A factory that has used `spawn` instead of `spawn_linked` is supervised all the same.
             if actor.try_get_supervisor().is_none() {
@@ -162,7 +162,7 @@ async fn run(
                 news,
                 descendants: &mut descendants,
             };
-            running.supervise(&mut commands, &terms).await
+            running.supervise(&commands, &terms).await
         }
         Err(reason) => reason,
     };
@@ -175,7 +175,7 @@ async fn run(
     tokio::select! {
         biased;
         () = descendants.ended() => return reason,
-        _ = next_command(&mut commands, ChildCommand::Stop) => {}
+        _ = next_command(&commands, ChildCommand::Stop) => {}
         () = sleep_until(deadline) => {}
     }
 
@@ -191,7 +191,7 @@ async fn run(
 async fn start(
     factory: &Mutex<RactorFactory>,
     sentinel: &ActorCell,
-    commands: &mut watch::Receiver<ChildCommand>,
+    commands: &CommandReceiver,
 ) -> Result<ActorCell, ExitReason> {
     if is_killed(commands) {
         return Err(ExitReason::Killed);
@@ -224,11 +224,7 @@ struct Running<'r> {
 
 impl Running<'_> {
     /// Forwards the supervisor's commands to the actor, and returns its exit reason.
-    async fn supervise(
-        mut self,
-        commands: &mut watch::Receiver<ChildCommand>,
-        terms: &Terms,
-    ) -> ExitReason {
+    async fn supervise(mut self, commands: &CommandReceiver, terms: &Terms) -> ExitReason {
         let mut last_command = ChildCommand::Run;
         let mut reason = None;
         let mut kill_at = None;

@@ -14,14 +14,14 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::Poll;
 
 use tokio::runtime::Handle;
-use tokio::sync::{Notify, watch};
+use tokio::sync::Notify;
 use treewarden_base::env;
 use treewarden_base::sync::MutexExt;
-use treewarden_runtime::host::{Life, Observer, RestartGroup, thread_of};
+use treewarden_runtime::host::{Life, RestartGroup, thread_of};
 use treewarden_runtime::plumbing::{Attendance, QueueStatus, log_drop_panic};
 use treewarden_runtime::{AddressState, Dispatcher, ExitReason, Failure, Panic, System};
 
-use super::command::{ChildCommand, CommandSender};
+use super::command::{ChildCommand, CommandReceiver, CommandSender};
 use super::incarnation::{Turns, is_killed};
 use crate::machine::{Restart, Shutdown};
 use crate::spec::kind::never_started;
@@ -50,22 +50,31 @@ pub(crate) enum Style {
 ///
 /// Clones belong to the same incarnation. When the last one is dropped, the task counts as started.
 #[derive(Clone)]
-pub struct TaskContext {
-    commands: watch::Receiver<ChildCommand>,
-    readiness: Arc<ContextReadiness>,
-    child: ChildContext,
+pub struct TaskContext(Arc<ContextState>);
+
+/// What the contexts of one incarnation share. Several futures hold a context, and each start would
+/// otherwise copy this with them.
+struct ContextState {
+    commands: CommandReceiver,
+    readiness: Arc<Readiness>,
     last_exit: Option<ExitReason>,
-    is_stopped: Arc<AtomicBool>,
     /// The parent of all cancellation tokens of this incarnation, created on first use.
     #[cfg(feature = "cancellation")]
-    pub(crate) token: Arc<std::sync::OnceLock<tokio_util::sync::CancellationToken>>,
+    token: std::sync::OnceLock<tokio_util::sync::CancellationToken>,
+}
+
+/// This does not report readiness directly, because a failing future also drops its context.
+impl Drop for ContextState {
+    fn drop(&mut self) {
+        self.readiness.contexts_gone.notify_one();
+    }
 }
 
 impl TaskContext {
     /// Reports that the task has started, so that later siblings can start. Only the first call
     /// counts.
     pub fn ready(&self) {
-        self.readiness.0.announce();
+        self.0.readiness.announce();
     }
 
     /// Resolves when the task should stop. The task must then return within its
@@ -75,66 +84,68 @@ impl TaskContext {
     /// For a clone that outlives the task, it also resolves when the task has failed. After the task
     /// has returned `Ok`, it resolves when the child is started again or removed.
     pub async fn cancelled(&self) {
-        let mut commands = self.commands.clone();
-        // An error means that the sender was dropped, which counts as a stop command.
-        let _ = commands
-            .wait_for(|command| *command != ChildCommand::Run)
-            .await;
+        // A dropped sender counts as a stop command too.
+        self.0.commands.stronger_than(ChildCommand::Run).await;
     }
 
     /// Returns a receiver of the stop command that does not delay readiness, as a context clone
     /// would.
     #[cfg(feature = "cancellation")]
     pub(crate) fn stop_receiver(&self) -> StopReceiver {
-        StopReceiver(self.commands.clone())
+        StopReceiver(self.0.commands.clone())
+    }
+
+    #[cfg(feature = "cancellation")]
+    pub(crate) fn token(&self) -> &std::sync::OnceLock<tokio_util::sync::CancellationToken> {
+        &self.0.token
     }
 
     /// Records that the task has finished its work without having seen a stop command. Its `Ok` is
     /// then a normal exit, even if such a command has arrived in the meantime. That does not
     /// apply to a permanent child, whose normal exit would count as a failure.
     pub(crate) fn note_finished(&self) {
-        self.readiness.0.is_finished.store(true, Ordering::Relaxed);
+        self.0.readiness.is_finished.store(true, Ordering::Relaxed);
     }
 
     /// Returns whether the task has been killed, so that its future is not polled again.
     pub(crate) fn is_killed(&self) -> bool {
-        is_killed(&self.commands)
+        is_killed(&self.0.commands)
     }
 
     /// Returns whether the child is restarted even after it has returned `Ok`.
     pub(crate) fn is_permanent(&self) -> bool {
-        self.readiness.0.is_permanent
+        self.0.readiness.is_permanent
     }
 
     /// Returns whether the task should stop, in which case [`cancelled`](Self::cancelled) resolves.
     #[must_use]
     pub fn is_cancelled(&self) -> bool {
-        // An error means that the sender was dropped, which counts as a stop command.
-        self.commands.has_changed().is_err() || *self.commands.borrow() != ChildCommand::Run
+        // A dropped sender counts as a stop command too.
+        self.0.commands.is_closed() || self.0.commands.latest() != ChildCommand::Run
     }
 
     /// The system.
     #[must_use]
     pub fn system(&self) -> &System {
-        &self.child.system
+        &self.0.readiness.task.child.system
     }
 
     /// The path of the task, for example `/app/http`.
     #[must_use]
     pub fn path(&self) -> &Arc<str> {
-        &self.child.path
+        &self.0.readiness.task.child.path
     }
 
     /// Returns the incarnation number, starting at 1.
     #[must_use]
     pub fn incarnation(&self) -> u64 {
-        self.readiness.0.incarnation
+        self.0.readiness.incarnation
     }
 
     /// Returns the exit reason of the previous incarnation.
     #[must_use]
     pub fn last_exit(&self) -> Option<&ExitReason> {
-        self.last_exit.as_ref()
+        self.0.last_exit.as_ref()
     }
 
     /// Returns a flag that is set while the child has no incarnation and no restart is due. Unlike
@@ -142,22 +153,19 @@ impl TaskContext {
     #[doc(hidden)]
     #[must_use]
     pub fn stopped_flag(&self) -> Arc<AtomicBool> {
-        self.is_stopped.clone()
+        self.0.readiness.task.is_stopped.clone()
     }
 }
 
 /// A receiver of a task's stop command. See [`TaskContext::stop_receiver`].
 #[cfg(feature = "cancellation")]
-pub(crate) struct StopReceiver(watch::Receiver<ChildCommand>);
+pub(crate) struct StopReceiver(CommandReceiver);
 
 #[cfg(feature = "cancellation")]
 impl StopReceiver {
-    pub(crate) async fn cancelled(mut self) {
-        // An error means that the sender was dropped, which counts as a stop command.
-        let _ = self
-            .0
-            .wait_for(|command| *command != ChildCommand::Run)
-            .await;
+    pub(crate) async fn cancelled(self) {
+        // A dropped sender counts as a stop command too.
+        self.0.stronger_than(ChildCommand::Run).await;
     }
 }
 
@@ -166,7 +174,7 @@ impl fmt::Debug for TaskContext {
         write!(
             f,
             "TaskContext({}, incarnation {})",
-            self.child.path,
+            self.path(),
             self.incarnation()
         )
     }
@@ -174,7 +182,7 @@ impl fmt::Debug for TaskContext {
 
 /// Ensures that `Started` is reported at most once, and never after the exit.
 struct Readiness {
-    observer: Arc<dyn Observer>,
+    task: Arc<Task>,
     incarnation: u64,
     is_settled: AtomicBool,
     /// See [`TaskContext::note_finished`].
@@ -185,20 +193,10 @@ struct Readiness {
     restart_group: Mutex<Option<RestartGroup>>,
 }
 
-/// The handle that all contexts share. Dropping it does not report readiness directly, because a
-/// failing future also drops its context.
-struct ContextReadiness(Arc<Readiness>);
-
-impl Drop for ContextReadiness {
-    fn drop(&mut self) {
-        self.0.contexts_gone.notify_one();
-    }
-}
-
 impl Readiness {
     fn announce(&self) {
         if self.settle() {
-            self.observer.on_life(Life::Started {
+            self.task.child.observer.on_life(Life::Started {
                 incarnation: self.incarnation,
             });
         }
@@ -217,49 +215,66 @@ struct Past {
     work_queues: Vec<Arc<QueueStatus>>,
 }
 
-pub(crate) struct TaskKind {
+/// What a task's kind shares with all its incarnations.
+struct Task {
     child: ChildContext,
-    factory: Arc<Mutex<TaskFactory>>,
     style: Style,
+    past: Mutex<Past>,
+    /// See [`TaskContext::stopped_flag`].
+    is_stopped: Arc<AtomicBool>,
+}
+
+pub(crate) struct TaskKind {
+    task: Arc<Task>,
+    factory: Arc<Mutex<TaskFactory>>,
     restart: Restart,
+    /// Whether the supervisor counts each incarnation as started without a report.
+    is_start_implied: bool,
     commands: CommandSender,
     /// The state of the latest incarnation.
     latest: Weak<Readiness>,
     turns: Turns,
-    past: Arc<Mutex<Past>>,
-    /// See [`TaskContext::stopped_flag`].
-    is_stopped: Arc<AtomicBool>,
 }
 
 impl TaskKind {
     pub(super) fn new(child: ChildContext, factory: Arc<Mutex<TaskFactory>>, style: Style) -> Self {
         TaskKind {
-            child,
+            task: Arc::new(Task {
+                child,
+                style,
+                past: Mutex::default(),
+                is_stopped: Arc::default(),
+            }),
             factory,
-            style,
             restart: Restart::Permanent,
+            is_start_implied: false,
             commands: CommandSender::default(),
             latest: Weak::new(),
             turns: Turns::default(),
-            past: Arc::default(),
-            is_stopped: Arc::default(),
         }
     }
 
     /// Creates the task of a spawned future.
-    pub(crate) fn spawned(child: ChildContext, factory: Arc<Mutex<TaskFactory>>) -> Self {
-        Self::new(child, factory, Style::Spawned)
+    pub(crate) fn spawned(
+        child: ChildContext,
+        factory: Arc<Mutex<TaskFactory>>,
+        is_start_implied: bool,
+    ) -> Self {
+        TaskKind {
+            is_start_implied,
+            ..Self::new(child, factory, Style::Spawned)
+        }
     }
 
     /// How the latest incarnation ended.
     pub(crate) fn last_exit(&self) -> Option<ExitReason> {
-        self.past.locked().last_exit.clone()
+        self.task.past.locked().last_exit.clone()
     }
 }
 
 impl ChildKind for TaskKind {
     fn kind(&self) -> Cow<'static, str> {
-        match self.style {
+        match self.task.style {
             Style::Task | Style::WrappedFuture | Style::Spawned => "task".into(),
             Style::Future => "future".into(),
         }
@@ -270,12 +285,13 @@ impl ChildKind for TaskKind {
     }
 
     fn start(&mut self, incarnation: u64) {
-        self.is_stopped.store(false, Ordering::Relaxed);
-        let runtime = match self.child.system.runtime(&self.child.options.dispatcher) {
+        let child = &self.task.child;
+        self.task.is_stopped.store(false, Ordering::Relaxed);
+        let runtime = match child.system.runtime(&child.options.dispatcher) {
             Ok(runtime) => runtime,
             Err(error) => {
                 let reason = ExitReason::Failed(Failure::passed_on(error));
-                return self.child.observer.on_life(Life::StartFailed {
+                return child.observer.on_life(Life::StartFailed {
                     incarnation,
                     reason,
                 });
@@ -284,79 +300,63 @@ impl ChildKind for TaskKind {
 
         // Each incarnation has its own channel, so that an earlier stop does not affect it.
         let commands = self.commands.reopen();
-        let own_commands = self.commands.downgrade();
         let readiness = Arc::new(Readiness {
-            observer: self.child.observer.clone(),
+            task: self.task.clone(),
             incarnation,
-            is_settled: AtomicBool::new(false),
+            is_settled: AtomicBool::new(self.is_start_implied),
             // A plain future never sees a stop command.
-            is_finished: AtomicBool::new(self.style == Style::Future),
+            is_finished: AtomicBool::new(self.task.style == Style::Future),
             is_permanent: self.restart == Restart::Permanent,
             contexts_gone: Notify::new(),
             restart_group: Mutex::new(None),
         });
         self.latest = Arc::downgrade(&readiness);
-        let mut context = TaskContext {
-            commands: commands.clone(),
-            readiness: Arc::new(ContextReadiness(readiness.clone())),
-            child: self.child.clone(),
-            last_exit: None,
-            is_stopped: self.is_stopped.clone(),
-            #[cfg(feature = "cancellation")]
-            token: Arc::default(),
-        };
 
         // The reporter is created outside the task, so that a task that never runs is reported too.
-        let mut reporter = ExitReporter {
-            readiness: Some(readiness.clone()),
-            past: self.past.clone(),
-            style: self.style,
-        };
+        let mut reporter = ExitReporter(Some(readiness.clone()));
         let factory = self.factory.clone();
-        let style = self.style;
         let mut turn = self.turns.take_next();
-        let ChildContext {
-            system, path: name, ..
-        } = &self.child;
 
         let task = async move {
             turn.begin().await;
-            context.last_exit = reporter.past.locked().last_exit.clone();
-            let (path, log) = (context.path().clone(), context.child.log.clone());
+            let Task { child, past, .. } = &*readiness.task;
             let mut attendance = Attendance::default();
             let reason = {
                 // Pinned in place, because moving this large future into the scope would copy it.
-                let mut running =
-                    std::pin::pin!(run(&factory, context, commands, style, &readiness));
+                let mut running = std::pin::pin!(run(&factory, &commands, &readiness));
                 let running = poll_fn(|cx| {
                     let (polled, has_lost_job) = attendance.during(|| running.as_mut().poll(cx));
                     if has_lost_job {
-                        log.note_loss(&path);
+                        child.log.note_loss(&child.path);
                     }
                     polled
                 });
 
                 // The scope tells the supervisor if this child spawns one-shot futures, which can
                 // make it stop earlier in a shutdown.
-                crate::spawn::as_source(path.clone(), running).await
+                crate::spawn::as_source(child.path.clone(), running).await
             };
             for queue in attendance.end() {
-                queue.add_to(&mut reporter.past.locked().work_queues);
+                queue.add_to(&mut past.locked().work_queues);
             }
 
             // The tasks that a failed incarnation has left behind must not run during its backoff.
             if !reason.is_orderly() {
-                own_commands.send(ChildCommand::Stop);
+                commands.stop_all();
             }
 
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(factory);
-            reporter.report(reason);
+
+            // No code of the program runs here, so this task can handle the exit for the supervisor.
+            if let Some(exit) = reporter.finish(reason) {
+                child.observer.on_life_at_rest(exit);
+            }
         };
-        if self.child.options.dispatcher == Dispatcher::OwnThread && !env::is_simulated() {
-            run_on_thread(runtime, name, Box::pin(task));
+        if child.options.dispatcher == Dispatcher::OwnThread && !env::is_simulated() {
+            run_on_thread(runtime, &child.path, Box::pin(task));
         } else {
-            system.spawn_named_task(&runtime, name, task);
+            child.system.spawn_named_task(&runtime, &child.path, task);
         }
     }
 
@@ -366,15 +366,16 @@ impl ChildKind for TaskKind {
 
     fn mark(&mut self, state: AddressState) {
         let is_stopped = state == AddressState::Stopped;
-        self.is_stopped.store(is_stopped, Ordering::Relaxed);
+        self.task.is_stopped.store(is_stopped, Ordering::Relaxed);
     }
 
     fn retire(&mut self) {
-        self.is_stopped.store(true, Ordering::Relaxed);
+        self.task.is_stopped.store(true, Ordering::Relaxed);
     }
 
     fn release(&mut self) {
-        self.child
+        self.task
+            .child
             .release(&mut self.factory, Arc::new(Mutex::new(|_| never_started())));
     }
 
@@ -390,11 +391,11 @@ impl ChildKind for TaskKind {
     }
 
     fn work_queues(&self) -> Vec<Arc<QueueStatus>> {
-        self.past.locked().work_queues.clone()
+        self.task.past.locked().work_queues.clone()
     }
 
     fn may_have_work(&self) -> bool {
-        self.style == Style::Task
+        self.task.style == Style::Task
     }
 
     fn kill(&mut self) {
@@ -411,24 +412,21 @@ fn run_on_thread(runtime: Handle, path: &str, task: Pin<Box<dyn Future<Output = 
 }
 
 /// Reports the exit of an incarnation, even if the runtime is dropped while it runs.
-struct ExitReporter {
-    readiness: Option<Arc<Readiness>>,
-    past: Arc<Mutex<Past>>,
-    style: Style,
-}
+struct ExitReporter(Option<Arc<Readiness>>);
 
 impl ExitReporter {
-    fn report(&mut self, reason: ExitReason) {
-        let Some(readiness) = self.readiness.take() else {
-            return;
-        };
-        self.past.locked().last_exit = Some(reason.clone());
-        let incarnation = readiness.incarnation;
+    /// Records the exit, and returns the event that the caller must report. Only the first call does.
+    fn finish(&mut self, reason: ExitReason) -> Option<Life> {
+        let readiness = self.0.take()?;
+        readiness.task.past.locked().last_exit = Some(reason.clone());
+
         // An orderly exit implies a successful start, even without a call to `ready`.
-        if self.style == Style::Future || reason.is_orderly() {
+        if readiness.task.style == Style::Future || reason.is_orderly() {
             readiness.announce();
         }
-        readiness.observer.on_life(if readiness.settle() {
+
+        let incarnation = readiness.incarnation;
+        Some(if readiness.settle() {
             Life::StartFailed {
                 incarnation,
                 reason,
@@ -439,29 +437,39 @@ impl ExitReporter {
                 reason,
                 suspect: None,
             }
-        });
+        })
     }
 }
 
 impl Drop for ExitReporter {
     fn drop(&mut self) {
-        self.report(ExitReason::Killed);
+        if let Some(readiness) = self.0.clone()
+            && let Some(exit) = self.finish(ExitReason::Killed)
+        {
+            readiness.task.child.observer.on_life(exit);
+        }
     }
 }
 
 /// Runs one incarnation until it exits, and returns the reason.
 async fn run(
     factory: &Mutex<TaskFactory>,
-    context: TaskContext,
-    mut commands: watch::Receiver<ChildCommand>,
-    style: Style,
-    readiness: &Readiness,
+    commands: &CommandReceiver,
+    readiness: &Arc<Readiness>,
 ) -> ExitReason {
-    if style != Style::Spawned && is_killed(&commands) {
+    let style = readiness.task.style;
+    if style != Style::Spawned && is_killed(commands) {
         return ExitReason::Killed;
     }
 
-    let path = context.path().clone();
+    let context = TaskContext(Arc::new(ContextState {
+        commands: commands.clone(),
+        readiness: readiness.clone(),
+        last_exit: readiness.task.past.locked().last_exit.clone(),
+        #[cfg(feature = "cancellation")]
+        token: std::sync::OnceLock::new(),
+    }));
+
     // The lock is released before the future is polled, so incarnations of one blueprint do not
     // wait for each other.
     let made = catch_unwind(AssertUnwindSafe(|| (factory.locked())(context)));
@@ -476,19 +484,18 @@ async fn run(
     }
 
     // A task is notified of a stop and keeps running. A plain future can only be dropped.
-    let dropped_at = match style {
-        Style::Task | Style::WrappedFuture | Style::Spawned => ChildCommand::Kill,
-        Style::Future => ChildCommand::Stop,
+    let runs_through = match style {
+        Style::Task | Style::WrappedFuture | Style::Spawned => ChildCommand::Stop,
+        Style::Future => ChildCommand::Run,
     };
     let mut contexts_live = true;
 
     // The group applies only to the start, and from the stop on. In between, the supervisor does not
     // wait for the task, and a loop would keep retrying its failed asks.
-    let latest_command = commands.clone();
     let restart_group = || {
         let group = *readiness.restart_group.locked();
         let is_starting = || !readiness.is_settled.load(Ordering::Acquire);
-        group.filter(|_| is_starting() || *latest_command.borrow() != ChildCommand::Run)
+        group.filter(|_| is_starting() || commands.latest() != ChildCommand::Run)
     };
 
     // The result is `None` if a command ends the future before it completes.
@@ -498,7 +505,7 @@ async fn run(
             poll_fn(|cx| RestartGroup::enter(restart_group(), || running.as_mut().poll(cx)));
         tokio::select! {
             biased;
-            _ = commands.wait_for(|command| *command >= dropped_at) => break None,
+            _ = commands.stronger_than(runs_through) => break None,
             result = running => break Some(result),
             // A task that has dropped all its contexts cannot call `ready`, so it counts as ready.
             // This branch runs only after a poll that left the future pending, so a future that
@@ -513,13 +520,13 @@ async fn run(
     // The incarnation has ended when everything it held has been dropped.
     let dropped = catch_unwind(AssertUnwindSafe(|| drop(future.take())));
 
-    let command = *commands.borrow();
+    let command = commands.latest();
     let is_finished = readiness.is_finished.load(Ordering::Relaxed) && !readiness.is_permanent;
     match (result, dropped) {
         (Some(Err(reason)), Ok(())) => reason,
         // The original failure takes precedence.
         (Some(Err(reason)), Err(payload)) => {
-            log_drop_panic(&path, &Panic::from_payload(payload));
+            log_drop_panic(&readiness.task.child.path, &Panic::from_payload(payload));
             reason
         }
         (_, Err(payload)) => ExitReason::Panicked(Panic::from_payload(payload)),

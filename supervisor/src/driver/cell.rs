@@ -260,7 +260,7 @@ impl SupervisorCell {
     }
 
     pub(crate) fn path_of(&self, id: &str) -> Arc<str> {
-        format!("{}/{id}", self.path).into()
+        [&*self.path, "/", id].concat().into()
     }
 
     /// Returns a new number for the path of a child, from 1 upward.
@@ -515,22 +515,28 @@ impl SupervisorCell {
         self.inbox.send_if_open(message)
     }
 
+    /// Like [`post`](Self::post), but handles the message in the caller's task if the supervisor is
+    /// free.
+    pub(crate) fn submit(&self, message: Message) -> bool {
+        crate::driver::shell::try_handle_inline(self, message).is_none_or(|left| self.post(left))
+    }
+
     pub(crate) async fn call(
         &self,
         request: Request<ChildEntry>,
     ) -> Result<Answer, SupervisorError> {
         let (reply, answer) = oneshot::channel();
         let message = Message::Call { request, reply };
-        let left = match message {
+        let is_accepted = match message {
             Message::Call {
                 request: Request::StartChild { .. },
                 ..
-            } => crate::driver::shell::try_handle_inline(self, message),
+            } => self.submit(message),
             // Other requests go through the inbox. This gives a child a chance to begin a message
             // that was just sent to it before a stop command overtakes that message.
-            _ => Some(message),
+            _ => self.post(message),
         };
-        if left.is_some_and(|message| !self.post(message)) {
+        if !is_accepted {
             return Err(AdminError::ShuttingDown);
         }
         answer.await.unwrap_or(Err(AdminError::ShuttingDown))

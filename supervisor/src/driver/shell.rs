@@ -5,10 +5,10 @@
 //! - A running supervisor is one tokio task ([`spawn`]). The task starts and ends the incarnation,
 //!   and waits for the [inbox](crate::driver::inbox) and for timers.
 //! - Any holder of the [core](crate::driver::core)'s lock may pass events to the machine. Besides
-//!   the task, two callers do. An actor's run loop reports inline while it is idle
-//!   ([`handle_inline`]), so a crash and the restart need no task switch. A caller that starts a
-//!   child avoids a task switch in the same way. Both do so only if the lock is free and the inbox
-//!   is empty, so all messages are handled in a single order.
+//!   the task, two callers do. An actor's run loop reports inline while it is idle, and a task
+//!   child at its exit ([`handle_inline`]), so a crash and the restart need no task switch. A caller
+//!   that starts or spawns a child avoids a task switch in the same way. Both do so only if the lock
+//!   is free and the inbox is empty, so all messages are handled in a single order.
 //! - A stop of many children takes many turns, between which the task yields. No message is handled
 //!   until all commands of the previous one have been executed.
 //! - The inbox is unbounded. It needs no bound, because a child has at most two events in flight

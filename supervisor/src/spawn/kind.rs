@@ -5,7 +5,6 @@ use std::borrow::Cow;
 use std::panic::Location;
 use std::sync::{Arc, Mutex, Weak};
 
-use futures_util::FutureExt;
 use tokio::sync::oneshot;
 use tokio::time::timeout_at;
 use treewarden_base::sync::MutexExt;
@@ -156,11 +155,14 @@ async fn run_without_token(
     }
 
     let supervisor = supervisor.upgrade()?;
+
+    // This is boxed, because its timer would enlarge each spawned future for its whole life.
+    let stopping = Box::pin(run_after_stop(&cx, &mut future, &control, &supervisor));
     let result = tokio::select! {
         biased;
         // A supervisor that waits for this future handles no abort in the meantime.
         () = control.aborted.notified() => return None,
-        result = run_after_stop(&cx, &mut future, &control, &supervisor) => result?,
+        result = stopping => result?,
     };
 
     // During a shutdown of the program, even a group restart waits for the job.
@@ -280,16 +282,20 @@ impl SpawnedKind {
             // The guard reports the future as dropped, unless the future completes.
             let unfinished = Unfinished(Some((log.clone(), cx.path().clone())));
 
-            // A future with a token learns of the stop, and runs until it returns or is killed.
-            let run = if recipe.stops == Stops::Unaware {
-                run_without_token(cx, future, shared.clone(), supervisor.clone()).left_future()
-            } else {
-                future.map(Some).right_future()
-            };
             let spawned_at = recipe.spawned_at;
+            let unaware =
+                (recipe.stops == Stops::Unaware).then(|| (cx, shared.clone(), supervisor.clone()));
             Box::pin(async move {
+                // A future with a token learns of the stop, and runs until it returns or is killed.
+                let result = match unaware {
+                    Some((cx, control, supervisor)) => {
+                        run_without_token(cx, future, control, supervisor).await
+                    }
+                    None => Some(future.await),
+                };
+
                 // The future was dropped after a stop, which is an orderly exit.
-                let Some(result) = run.await else {
+                let Some(result) = result else {
                     return Ok(());
                 };
                 unfinished.complete();
@@ -297,8 +303,10 @@ impl SpawnedKind {
             })
         };
 
+        // The supervisor does not wait for the start of a child of `Tree::spawn`.
+        let task = TaskKind::spawned(context, Arc::new(Mutex::new(start)), control.has_handle);
         Box::new(SpawnedKind {
-            task: Some(TaskKind::spawned(context, Arc::new(Mutex::new(start)))),
+            task: Some(task),
             control,
             ending,
             blame,

@@ -326,7 +326,7 @@ impl Tree {
 
         // If the supervisor has exited, the message and the child are dropped, and the handle
         // reports that.
-        let _ = self.cell.post(Message::Spawn(Box::new(child)));
+        self.cell.submit(Message::Spawn(Box::new(child)));
         Spawned(Handle::Restarted {
             end,
             control,

@@ -27,7 +27,7 @@ impl TaskContext {
     #[cfg(feature = "cancellation")]
     pub fn cancellation_token(&self) -> CancellationToken {
         // Return child tokens, so that cancelling one does not affect the others.
-        let all = self.token.get_or_init(|| {
+        let all = self.token().get_or_init(|| {
             let all = CancellationToken::new();
             let commands = self.stop_receiver();
             let cancelled = all.clone();

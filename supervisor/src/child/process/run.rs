@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use tokio::net::UnixStream;
 use tokio::process::{Child, Command};
-use tokio::sync::watch;
 use tokio::time::Instant;
 use treewarden_base::drivers::MissingDriver;
 use treewarden_base::secret;
@@ -23,7 +22,7 @@ use super::output::Lines;
 use super::reaper::Reaper;
 use super::termination::{GroupSignal, Termination};
 use super::{Output, Process};
-use crate::child::command::ChildCommand;
+use crate::child::command::{ChildCommand, CommandReceiver};
 use crate::child::incarnation::{IncarnationReporter, is_killed, next_command};
 use crate::machine::{Restart, Shutdown};
 use crate::program;
@@ -38,7 +37,7 @@ pub(super) struct Begin {
     pub(super) path: Arc<str>,
     pub(super) terms: Arc<Mutex<(Restart, Shutdown)>>,
     pub(super) reaper: Option<Arc<Reaper>>,
-    pub(super) commands: watch::Receiver<ChildCommand>,
+    pub(super) commands: CommandReceiver,
     /// Whether a stop command is for recycling.
     pub(super) is_recycled: Arc<AtomicBool>,
     /// Holds the process ID while the process runs.
@@ -123,7 +122,7 @@ async fn follow(
     begin: Begin,
     reporter: &mut IncarnationReporter,
 ) -> ExitReason {
-    let mut commands = begin.commands;
+    let commands = begin.commands;
     let mut termination = Termination::new();
     let mut leader_runs = true;
     let mut failed_wait = None;
@@ -151,7 +150,7 @@ async fn follow(
                 termination.handle_left_over(shutdown, Instant::now())
             }
             () = group.gone(), if !leader_runs => break,
-            command = next_command(&mut commands, termination.last_command()) => {
+            command = next_command(&commands, termination.last_command()) => {
                 if command == ChildCommand::Stop && begin.is_recycled.load(Ordering::SeqCst) {
                     let (_, shutdown) = *begin.terms.locked();
                     termination.handle_recycling(shutdown, Instant::now())

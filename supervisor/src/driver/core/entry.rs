@@ -11,7 +11,7 @@ use treewarden_runtime::host::{HostHandle, Life, Observer, RecyclingStep};
 use treewarden_runtime::plumbing::{Contained, contain};
 use treewarden_runtime::{ActorRef, AddressState, Dispatcher, ExitReason, Failure, Panic, Suspect};
 
-use super::numbers::number_in;
+use super::numbers::{number_in, numbered};
 use super::recycling::Recycling;
 use super::{Core, Message};
 use crate::driver::{ChildSite, SupervisorCell};
@@ -59,7 +59,7 @@ impl ChildEntry {
         // Dynamic children may share an ID, so a number makes each path unique.
         let number = cell.is_dynamic().then(|| cell.next_number());
         let path = match number {
-            Some(number) => path_of_dynamic(&cell.path, &child.spec.id, number),
+            Some(number) => numbered(&[&cell.path, "/", &child.spec.id], number),
             None => cell.path_of(&child.spec.id),
         };
 
@@ -349,27 +349,6 @@ impl ChildObserver {
     }
 }
 
-/// Returns `{supervisor}/{id}#{number}`. It avoids `format!`, because millions of children may be
-/// started.
-fn path_of_dynamic(supervisor: &str, id: &str, number: u64) -> Arc<str> {
-    let mut digits = [0; 20];
-    let mut first = digits.len();
-    let mut left = number;
-    while first == digits.len() || left > 0 {
-        first -= 1;
-        digits[first] = b'0' + (left % 10) as u8;
-        left /= 10;
-    }
-    let digits = digits[first..].iter().map(|digit| char::from(*digit));
-    let mut path = String::with_capacity(supervisor.len() + id.len() + digits.len() + 2);
-    path.push_str(supervisor);
-    path.push('/');
-    path.push_str(id);
-    path.push('#');
-    path.extend(digits);
-    path.into()
-}
-
 impl Core {
     /// Gives a child's observer its key, after the machine has admitted the child.
     pub(super) fn assign_key(&mut self, child: ChildKey) {
@@ -415,8 +394,8 @@ impl Core {
             let above = child.and_then(|child| child.handle().path().strip_suffix(name));
             above.is_some_and(|above| above.ends_with('/'))
         };
-        let numbered = number_in(name).and_then(|number| self.numbers.get(number));
-        numbered.filter(has_name).or_else(|| {
+        let by_number = number_in(name).and_then(|number| self.numbers.get(number));
+        by_number.filter(has_name).or_else(|| {
             let listed = self.listed.get(name).copied();
             listed.filter(|key| self.machine.child(*key).is_some())
         })
@@ -424,18 +403,5 @@ impl Core {
 
     pub(crate) fn is_dynamic(&self) -> bool {
         self.machine.flags().strategy == Strategy::Dynamic
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::path_of_dynamic;
-
-    #[test]
-    fn the_path_of_a_dynamic_child_ends_with_its_number() {
-        for number in [0, 7, 10, u64::MAX, 1_000_000] {
-            let path = path_of_dynamic("/app/workers", "w", number);
-            assert_eq!(*path, *format!("/app/workers/w#{number}"));
-        }
     }
 }

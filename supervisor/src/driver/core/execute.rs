@@ -13,8 +13,8 @@ use crate::events::occurrence::in_words;
 use crate::events::report::{ShutdownReport, TreeEvent, state_of};
 use crate::events::tree_log::Circumstances;
 use crate::machine::{
-    Answer, ChildKey, ChildRole, Command, DrainCommand, Escalation, ExitCause, LOOK_EVERY, Mark,
-    Output, Reason, Report, Restart,
+    Answer, ChildKey, ChildRole, ChildSpec, Command, DrainCommand, Escalation, ExitCause,
+    LOOK_EVERY, Mark, Output, Reason, Report, Restart,
 };
 
 /// The number of commands after which the supervisor's task yields. Most commands wake a task, and
@@ -260,6 +260,7 @@ impl Core {
         let is_stopping = self.machine.stop_cause().is_some();
         let spec = self.machine.child(child).map(|child| child.spec());
         let is_permanent = spec.is_some_and(|spec| spec.restart == Restart::Permanent);
+        let is_forgotten = cell.is_dynamic() || spec.is_some_and(ChildSpec::leaves);
         let Some(entry) = self.machine.handle_mut(child) else {
             return;
         };
@@ -282,8 +283,8 @@ impl Core {
             _ => {}
         }
 
-        // A dynamic supervisor removes the children that it does not restart.
-        if !cell.is_dynamic() && !is_stopping && !matches!(report, Report::Started { .. }) {
+        // A dynamic child or a spawned future is removed if it is not restarted.
+        if !is_forgotten && !is_stopping && !matches!(report, Report::Started { .. }) {
             cell.incomplete.add(cell);
         }
 

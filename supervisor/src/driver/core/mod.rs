@@ -35,7 +35,7 @@ use treewarden_runtime::{ExitReason, Panic, Totals};
 
 pub(crate) use self::entry::{ChildAddress, ChildEntry};
 pub(crate) use self::execute::End;
-use self::numbers::Numbers;
+use self::numbers::{Numbers, numbered};
 use self::one_shots::OneShots;
 use super::SupervisorCell;
 use super::control::Control;
@@ -545,7 +545,7 @@ impl Core {
     ) -> Option<Request<ChildEntry>> {
         let name = child.spec.id.clone();
         while self.is_id_taken(&child.spec.id) {
-            child.spec.id = format!("{name}#{}", cell.next_number()).into();
+            child.spec.id = numbered(&[&name], cell.next_number());
         }
         // If building fails, the child's handle reports the failure.
         let handle = ChildEntry::build(cell, &child, &ChildSite::new(cell, None)).ok()?;

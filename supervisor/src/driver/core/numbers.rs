@@ -5,7 +5,9 @@
 //! and freed whole. This costs little more than one key per child, and no table is copied on
 //! growth.
 
+use core::fmt::NumBuffer;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::machine::ChildKey;
 
@@ -51,6 +53,20 @@ impl Numbers {
     }
 }
 
+/// Joins the parts of a path or an ID, and appends `#` and the number. It avoids `format!`, because
+/// millions of children may be started.
+pub(super) fn numbered(parts: &[&str], number: u64) -> Arc<str> {
+    let mut buffer = NumBuffer::new();
+    let digits = number.format_into(&mut buffer);
+    let length: usize = parts.iter().map(|part| part.len()).sum();
+
+    let mut text = String::with_capacity(length + 1 + digits.len());
+    text.extend(parts.iter().copied());
+    text.push('#');
+    text.push_str(digits);
+    text.into()
+}
+
 /// The number at the end of the path of a dynamic child.
 pub(super) fn number_in(path: &str) -> Option<u64> {
     path.rsplit_once('#')?.1.parse().ok()
@@ -60,6 +76,15 @@ pub(super) fn number_in(path: &str) -> Option<u64> {
 mod tests {
     use super::*;
     use crate::machine::{ChildSpec, Flags, Machine, Strategy};
+
+    #[test]
+    fn the_path_of_a_dynamic_child_ends_with_its_number() {
+        for number in [0, 7, 10, u64::MAX, 1_000_000] {
+            let path = numbered(&["/app/workers", "/", "w"], number);
+            assert_eq!(*path, *format!("/app/workers/w#{number}"));
+            assert_eq!(number_in(&path), Some(number));
+        }
+    }
 
     #[test]
     fn numbers_map_to_keys_and_empty_pages_are_freed() {

@@ -6,11 +6,12 @@ use std::sync::atomic::Ordering;
 
 use tokio::sync::oneshot;
 use treewarden_base::sync::MutexExt;
+use treewarden_runtime::host::Life;
 
-use super::Core;
+use super::{Core, Message};
 use crate::driver::control::{Control, Wait};
 use crate::driver::{StopCause, SupervisorCell};
-use crate::machine::{CallId, ChildKey, ChildRole, Event, Exclusion, ExitCause, Request, Target};
+use crate::machine::{CallId, ChildKey, ChildRole, Exclusion, ExitCause, Request, Target};
 use crate::spawn::Serving;
 
 impl Core {
@@ -148,7 +149,8 @@ impl Core {
     }
 
     /// Counts a child of `Tree::spawn` as started as soon as its task exists. Otherwise the next
-    /// spawn would wait for that task, and a shutdown in the meantime would reject it.
+    /// spawn would wait for that task, and a shutdown in the meantime would reject it. The task
+    /// does not report its start.
     pub(super) fn confirm_start_of_spawned(
         &mut self,
         cell: &SupervisorCell,
@@ -160,14 +162,13 @@ impl Core {
         let Some(control) = control.filter(|control| control.has_handle).cloned() else {
             return;
         };
-        let started = Event::Started {
-            child: key,
-            generation,
-        };
         if control.key.set(key).is_ok() {
             self.apply_requests(cell, &control);
         }
-        self.machine.handle(started, self.now());
+        let life = Life::Started {
+            incarnation: generation,
+        };
+        self.tell_machine(cell, Message::Life { child: key, life });
     }
 
     /// Applies the requests of a handle, unless its child has not started yet or is gone.
