@@ -340,7 +340,7 @@ fn answer_probe<M: Send + 'static>(
         Registration::report(
             &mut more.registration,
             wait,
-            vec![target.clone()],
+            Arc::new([target.clone()]),
             cx.waker(),
         );
     }

@@ -76,7 +76,7 @@ impl fmt::Display for Cycle {
                 Wait::Capacity { .. } => write!(f, "{path} waits for capacity in {next}"),
                 Wait::Reply(question) => write!(f, "{path} asks {next} ({question})"),
                 Wait::Tasks { .. } => write!(f, "{path} waits for one of its tasks to end"),
-                Wait::Workers => write!(f, "{path} waits for a work queue of {next}"),
+                Wait::Workers(_) => write!(f, "{path} waits for a work queue of {next}"),
                 Wait::Indirect { .. } => {
                     write!(f, "{path} waits for {next} through a key or a link")
                 }

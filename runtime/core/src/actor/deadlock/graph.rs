@@ -1,10 +1,15 @@
 //! The wait-for graph: who waits for whom, and which waits form a cycle. It has no side effects.
+//!
+//! Most waits are in no cycle, and each probe and each snapshot asks again. The [levels](super::levels)
+//! of the waiters answer that without a search, and confine any other search to one level.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet, VecDeque},
     ops::RangeInclusive,
+    sync::Arc,
 };
 
+use super::levels::Levels;
 use crate::message::scope::Waiter;
 
 /// Identifies a wait. The waits of one waiter sort in the order in which they were added.
@@ -17,14 +22,46 @@ pub(super) struct WaitId {
 /// The waiters that can end a wait. One of them is enough.
 #[derive(Clone, Debug)]
 pub(super) enum Awaited {
-    /// The handlers of the actors with these addresses.
-    Actors(Vec<usize>),
+    /// The handlers of the actors with these addresses. Waits that share the list also share its edges.
+    Actors(Arc<[usize]>),
     /// The tasks of an actor from the number `first` on, of which `count` run.
     Tasks {
         actor: usize,
         first: u64,
         count: usize,
     },
+}
+
+/// A node of the levels. It may stand for several waiters, so that each wait is a single edge.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Node {
+    Handler(usize),
+    /// All tasks of an actor.
+    Tasks(usize),
+    /// The list of actors at this memory address. It has an edge to each of them.
+    List(usize),
+}
+
+impl Node {
+    fn of(waiter: Waiter) -> Self {
+        match waiter {
+            Waiter::Actor(actor) => Self::Handler(actor),
+            Waiter::Task { actor, .. } => Self::Tasks(actor),
+        }
+    }
+}
+
+impl Awaited {
+    /// Returns the node at which the wait ends, and the actors to which that node leads as a list.
+    fn node(&self) -> (Node, &[usize]) {
+        match self {
+            Self::Actors(actors) => match **actors {
+                [actor] => (Node::Handler(actor), &[]),
+                _ => (Node::List(Arc::as_ptr(actors).addr()), actors),
+            },
+            Self::Tasks { actor, .. } => (Node::Tasks(*actor), &[]),
+        }
+    }
 }
 
 struct Edge<T> {
@@ -35,6 +72,7 @@ struct Edge<T> {
 /// The reported waits of one system. `T` has the details of a wait, which the graph does not read.
 pub(super) struct WaitGraph<T> {
     edges: BTreeMap<WaitId, Edge<T>>,
+    levels: Levels<Node>,
     added: u64,
 }
 
@@ -42,6 +80,7 @@ impl<T> Default for WaitGraph<T> {
     fn default() -> Self {
         Self {
             edges: BTreeMap::new(),
+            levels: Levels::default(),
             added: 0,
         }
     }
@@ -51,13 +90,30 @@ impl<T> WaitGraph<T> {
     pub(super) fn add(&mut self, waiter: Waiter, awaited: Awaited, details: T) -> WaitId {
         let number = self.added;
         self.added += 1;
+
+        let (end, listed) = awaited.node();
+        if !self.levels.has_edge_to(end) {
+            for actor in listed {
+                self.levels.add_edge(end, Node::Handler(*actor));
+            }
+        }
+        self.levels.add_edge(Node::of(waiter), end);
+
         let id = WaitId { waiter, number };
         self.edges.insert(id, Edge { awaited, details });
         id
     }
 
     pub(super) fn remove(&mut self, id: WaitId) -> Option<T> {
-        Some(self.edges.remove(&id)?.details)
+        let edge = self.edges.remove(&id)?;
+        let (end, listed) = edge.awaited.node();
+        self.levels.remove_edge(Node::of(id.waiter), end);
+        if !self.levels.has_edge_to(end) {
+            for actor in listed {
+                self.levels.remove_edge(end, Node::Handler(*actor));
+            }
+        }
+        Some(edge.details)
     }
 
     /// Returns the details of a wait, which must be in the graph.
@@ -90,12 +146,20 @@ impl<T> WaitGraph<T> {
     ///
     /// A wait that several waiters can end is part of a cycle only if all of them lead back to it.
     pub(super) fn cycle_from(
-        &self,
+        &mut self,
         first: WaitId,
         is_blocking: &dyn Fn(&T) -> bool,
     ) -> Option<Vec<WaitId>> {
+        // The edge may be flat only because of a cycle that has since ended.
+        let start = Node::of(first.waiter);
+        let (end, _) = self.edges[&first].awaited.node();
+        if self.levels.make_descend(start, end) {
+            return None;
+        }
+
         let mut search = Search {
             graph: self,
+            level: self.levels.of(start),
             is_blocking,
             excluded: HashSet::new(),
         };
@@ -132,7 +196,7 @@ impl<T> WaitGraph<T> {
                 match self.edges[&wait].awaited {
                     _ if !follows(self.get(wait)) => {}
                     Awaited::Actors(ref actors) => {
-                        for actor in actors {
+                        for actor in actors.iter() {
                             unvisited.push(Waiter::handler_of(*actor));
                         }
                     }
@@ -171,6 +235,8 @@ impl<T> WaitGraph<T> {
 
 struct Search<'a, T> {
     graph: &'a WaitGraph<T>,
+    /// The level of the first waiter, which no cycle through it leaves.
+    level: Option<i64>,
     is_blocking: &'a dyn Fn(&T) -> bool,
     /// The waits that a waiter outside the cycle can end.
     excluded: HashSet<WaitId>,
@@ -178,7 +244,11 @@ struct Search<'a, T> {
 
 impl<T> Search<'_, T> {
     fn follows(&self, wait: WaitId) -> bool {
-        !self.excluded.contains(&wait) && (self.is_blocking)(self.graph.get(wait))
+        let edge = &self.graph.edges[&wait];
+        let (end, _) = edge.awaited.node();
+        self.graph.levels.of(end) == self.level
+            && !self.excluded.contains(&wait)
+            && (self.is_blocking)(&edge.details)
     }
 
     /// Returns whether every waiter that can end this wait depends on the wait's own waiter.
@@ -243,7 +313,7 @@ mod tests {
         graph.add(Waiter::Actor(actor), Awaited::Actors(targets.into()), true)
     }
 
-    fn cycle(graph: &Graph, first: WaitId) -> Option<Vec<WaitId>> {
+    fn cycle(graph: &mut Graph, first: WaitId) -> Option<Vec<WaitId>> {
         graph.cycle_from(first, &|is_blocking| *is_blocking)
     }
 
@@ -257,11 +327,11 @@ mod tests {
         let outgoing = wait(&mut graph, 5, &[30_000]);
 
         ring.rotate_left(77);
-        assert_eq!(cycle(&graph, ring[0]).as_ref(), Some(&ring));
-        assert_eq!(cycle(&graph, incoming), None);
-        assert_eq!(cycle(&graph, outgoing), None);
+        assert_eq!(cycle(&mut graph, ring[0]).as_ref(), Some(&ring));
+        assert_eq!(cycle(&mut graph, incoming), None);
+        assert_eq!(cycle(&mut graph, outgoing), None);
         *graph.get_mut(ring[9]) = false;
-        assert_eq!(cycle(&graph, ring[0]), None);
+        assert_eq!(cycle(&mut graph, ring[0]), None);
     }
 
     #[test]
@@ -269,7 +339,7 @@ mod tests {
         let mut graph = Graph::default();
         let mut task_waits = |number, target| {
             let task = Waiter::Task { actor: 1, number };
-            graph.add(task, Awaited::Actors(vec![target]), true)
+            graph.add(task, Awaited::Actors([target].into()), true)
         };
         let first_task = task_waits(0, 2);
         let second_task = task_waits(1, 3);
@@ -281,13 +351,20 @@ mod tests {
         };
         let three_tasks = graph.add(Waiter::Actor(1), tasks(3), true);
         let two_tasks = graph.add(Waiter::Actor(1), tasks(2), true);
-        assert_eq!(cycle(&graph, back), None, "actor 3 can end a task");
+        assert_eq!(cycle(&mut graph, back), None, "actor 3 can end a task");
 
         wait(&mut graph, 3, &[2]);
-        assert_eq!(cycle(&graph, back), Some(vec![back, two_tasks, first_task]));
-        assert_eq!(cycle(&graph, three_tasks), None, "a third task is running");
+        assert_eq!(
+            cycle(&mut graph, back),
+            Some(vec![back, two_tasks, first_task])
+        );
+        assert_eq!(
+            cycle(&mut graph, three_tasks),
+            None,
+            "a third task is running"
+        );
         graph.remove(second_task);
-        assert_eq!(cycle(&graph, back), None);
+        assert_eq!(cycle(&mut graph, back), None);
     }
 
     /// A search from each task through all tasks of the other actor would take many minutes.
@@ -298,7 +375,7 @@ mod tests {
         let [first, _] = [(1, 2), (2, 1)].map(|(actor, other)| {
             for number in 0..count as u64 {
                 let task = Waiter::Task { actor, number };
-                graph.add(task, Awaited::Actors(vec![other]), true);
+                graph.add(task, Awaited::Actors([other].into()), true);
             }
             let tasks = Awaited::Tasks {
                 actor,
@@ -308,7 +385,35 @@ mod tests {
             graph.add(Waiter::Actor(actor), tasks, true)
         });
 
-        assert_eq!(cycle(&graph, first).map(|cycle| cycle.len()), Some(4));
+        assert_eq!(cycle(&mut graph, first).map(|cycle| cycle.len()), Some(4));
+    }
+
+    #[test]
+    fn waits_without_a_cycle_are_not_searched() {
+        let (hub, second_hub) = (10_000, 10_001);
+        let workers: Arc<[usize]> = (3000..4000).collect();
+        let mut graph = Graph::default();
+        let mut waits = Vec::new();
+        for number in 0..1000 {
+            waits.push(wait(&mut graph, number, &[hub]));
+            waits.push(wait(&mut graph, hub, &[1000 + number]));
+            waits.push(wait(&mut graph, 1000 + number, &[second_hub]));
+            waits.push(wait(&mut graph, second_hub, &[2000 + number]));
+            let producer = Waiter::Actor(2000 + number);
+            waits.push(graph.add(producer, Awaited::Actors(workers.clone()), true));
+        }
+
+        // A cycle beside them, and one through them that has ended, make no difference.
+        wait(&mut graph, 3000, &[3001]);
+        wait(&mut graph, 3001, &[3000]);
+        let closing = wait(&mut graph, second_hub, &[0]);
+        assert_eq!(cycle(&mut graph, closing).map(|cycle| cycle.len()), Some(4));
+        graph.remove(closing);
+
+        for wait in waits {
+            let found = graph.cycle_from(wait, &|_| panic!("a search has started"));
+            assert_eq!(found, None);
+        }
     }
 
     #[test]
@@ -320,10 +425,15 @@ mod tests {
             let mut graph = Graph::default();
 
             // As in the detector, each new wait is searched, and one wait of its cycle is released.
-            for _ in 0..draw(25) {
+            for _ in 0..draw(50) {
+                let mut known = graph.edges.keys();
+                if let Some(&ended) = known.nth(draw(40)) {
+                    graph.remove(ended);
+                }
+
                 let targets: Vec<_> = (0..1 + draw(4) / 3).map(|_| draw(actors)).collect();
                 let added = wait(&mut graph, draw(actors), &targets);
-                while let Some(found) = cycle(&graph, added) {
+                while let Some(found) = cycle(&mut graph, added) {
                     for (position, wait) in found.iter().enumerate() {
                         let next = found[(position + 1) % found.len()].waiter;
                         assert!(*graph.get(*wait), "seed {seed}");

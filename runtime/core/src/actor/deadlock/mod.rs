@@ -25,6 +25,7 @@
 mod cycle;
 pub(crate) mod external;
 mod graph;
+mod levels;
 mod restart;
 mod stuck;
 mod waits;
@@ -38,7 +39,9 @@ use std::{
 pub use self::restart::RestartGroup;
 pub(crate) use self::{
     restart::{ExitWatch, blocks_restart_of},
-    waits::{Question, Registration, Wait, begin_capacity_wait, overdraw, poll_capacity_wait},
+    waits::{
+        Question, Registration, Wait, Workers, begin_capacity_wait, overdraw, poll_capacity_wait,
+    },
 };
 use crate::{
     actor::cell::{Cell, Core, command},

@@ -50,7 +50,7 @@ pub(crate) enum Wait {
         count: usize,
     },
     /// Capacity in a work queue, which any of its workers can free.
-    Workers,
+    Workers(Arc<Workers>),
     /// An actor that the [external](super::external) waits of `origin` lead to. The wait ends when
     /// `origin` has taken more than `handled` messages.
     Indirect {
@@ -67,6 +67,32 @@ impl Wait {
             _ => targets.iter().for_each(|target| target.probe()),
         }
     }
+}
+
+/// The workers of a work queue. Its waiting producers share this list, instead of each copying it.
+pub(crate) struct Workers {
+    targets: Targets,
+    addresses: Arc<[usize]>,
+}
+
+/// The actors that can end a wait. A wait for tasks has the actor that owns them.
+type Targets = Arc<[Arc<dyn Target>]>;
+
+impl Workers {
+    pub(crate) fn new(targets: Vec<Arc<dyn Target>>) -> Self {
+        Self {
+            addresses: addresses_of(&targets),
+            targets: targets.into(),
+        }
+    }
+
+    pub(crate) fn targets(&self) -> Targets {
+        self.targets.clone()
+    }
+}
+
+fn addresses_of(targets: &[Arc<dyn Target>]) -> Arc<[usize]> {
+    targets.iter().map(|target| target.address()).collect()
 }
 
 /// The names of an ask's types. They describe its message without any cost to the ask.
@@ -99,8 +125,7 @@ pub(super) struct Waits {
 
 struct Entry {
     wait: Wait,
-    /// The actors that can end the wait. A wait for tasks has the actor that owns them.
-    targets: Vec<Arc<dyn Target>>,
+    targets: Targets,
     waker: Waker,
     /// The cycle that this wait was chosen to break. Its next poll does that.
     breaks: Option<Arc<Cycle>>,
@@ -117,7 +142,7 @@ impl Entry {
     fn place(&self) -> Option<Place> {
         match self.wait {
             Wait::Capacity { ticket } => Some((self.targets[0].address(), ticket)),
-            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers | Wait::Indirect { .. } => None,
+            Wait::Reply(_) | Wait::Tasks { .. } | Wait::Workers(_) | Wait::Indirect { .. } => None,
         }
     }
 
@@ -127,7 +152,7 @@ impl Entry {
             Wait::Capacity { ticket } => {
                 self.breaks.is_none() && self.targets[0].is_sender_waiting(ticket)
             }
-            Wait::Workers | Wait::Reply(_) => self.breaks.is_none(),
+            Wait::Workers(_) | Wait::Reply(_) => self.breaks.is_none(),
             Wait::Indirect {
                 ref origin,
                 handled,
@@ -180,7 +205,10 @@ impl Waits {
             // A wait for a work queue is for all its workers, although the cycle names only one. Each
             // worker that was not traced would hold up the queue again until its next probe.
             let mut is_new = false;
-            for actor in waits.iter().flat_map(|wait| &self.graph.get(*wait).targets) {
+            for actor in waits
+                .iter()
+                .flat_map(|wait| &*self.graph.get(*wait).targets)
+            {
                 is_new |= !actor.core().is_traced();
                 actor.core().trace();
             }
@@ -205,7 +233,7 @@ impl Waits {
             let entry = self.graph.get(*wait);
             let rank = match entry.wait {
                 Wait::Capacity { .. } if entry.targets[0].can_overdraw() => 0,
-                Wait::Workers => 1,
+                Wait::Workers(_) => 1,
                 Wait::Capacity { .. } => 2,
                 Wait::Reply(_) | Wait::Tasks { .. } | Wait::Indirect { .. } => return None,
             };
@@ -300,8 +328,8 @@ impl DeadlockDetector {
     /// Returns the node that a snapshot shows below an actor, if that actor is part of a cycle.
     pub(crate) fn inspect(&self, actor: usize) -> Option<TreeSnapshot> {
         let cycle = {
-            let waits = self.waits.locked();
-            let mut own = waits.graph.waits_of(Waiter::Actor(actor));
+            let mut waits = self.waits.locked();
+            let mut own = Vec::from_iter(waits.graph.waits_of(Waiter::Actor(actor))).into_iter();
             let cycle = own.find_map(|wait| waits.graph.cycle_from(wait, &Entry::is_blocking))?;
             waits.describe(&cycle)
         };
@@ -326,7 +354,7 @@ impl Registration {
     pub(crate) fn report(
         slot: &mut Option<Box<Self>>,
         wait: Wait,
-        targets: Vec<Arc<dyn Target>>,
+        targets: Targets,
         waker: &Waker,
     ) {
         let probe = scope::probe();
@@ -347,7 +375,7 @@ impl Registration {
         }
     }
 
-    fn new(wait: Wait, targets: Vec<Arc<dyn Target>>, waker: &Waker) -> Option<Box<Self>> {
+    fn new(wait: Wait, targets: Targets, waker: &Waker) -> Option<Box<Self>> {
         let waiter = scope::waiter()?;
         let detector = targets.first()?.core().system.deadlock_detector().clone();
         Some(Box::new(Self::add(detector, waiter, wait, targets, waker)))
@@ -362,7 +390,7 @@ impl Registration {
         let detector = origin.core().system.deadlock_detector().clone();
         let waiter = Waiter::Actor(origin.address());
         let wait = Wait::Indirect { origin, handled };
-        let registration = Self::add(detector, waiter, wait, vec![awaited], Waker::noop());
+        let registration = Self::add(detector, waiter, wait, Arc::new([awaited]), Waker::noop());
         registration.search(Probe::No);
         registration
     }
@@ -371,7 +399,7 @@ impl Registration {
         detector: Arc<DeadlockDetector>,
         waiter: Waiter,
         wait: Wait,
-        targets: Vec<Arc<dyn Target>>,
+        targets: Targets,
         waker: &Waker,
     ) -> Self {
         let awaited = match wait {
@@ -380,7 +408,8 @@ impl Registration {
                 first,
                 count,
             },
-            _ => Awaited::Actors(targets.iter().map(|target| target.address()).collect()),
+            Wait::Workers(ref workers) => Awaited::Actors(workers.addresses.clone()),
+            _ => Awaited::Actors(addresses_of(&targets)),
         };
         let entry = Entry {
             wait,
@@ -553,7 +582,7 @@ fn report_capacity_wait(
 ) {
     let is_new = slot.is_none();
     let ticket = key.ticket();
-    Registration::report(slot, Wait::Capacity { ticket }, vec![target], waker);
+    Registration::report(slot, Wait::Capacity { ticket }, Arc::new([target]), waker);
     if is_new && let Some(registration) = slot {
         registration.note_path();
     }

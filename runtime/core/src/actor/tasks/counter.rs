@@ -127,7 +127,12 @@ impl Tasks {
                         first,
                         count,
                     };
-                    Registration::report(&mut registration, wait, vec![actor.clone()], cx.waker());
+                    Registration::report(
+                        &mut registration,
+                        wait,
+                        Arc::new([actor.clone()]),
+                        cx.waker(),
+                    );
                 }
                 polled
             })

@@ -40,7 +40,7 @@ use self::held::{Custody, Handover};
 use self::pull::{Pull, Received, WorkerId};
 use self::unread::{UnreadDrops, Worker};
 use crate::{
-    actor::deadlock::{Registration, Target, Wait},
+    actor::deadlock::{Registration, Target, Wait, Workers},
     base::{insertion_map::InsertionMap, queue_status::QueueStatus},
     mailbox::OVERDRAFT_MAX,
     message::scope,
@@ -133,6 +133,8 @@ struct State<T> {
     pulling: InsertionMap<WorkerId, ()>,
     /// The running actors that have ever pulled. A producer that waits for capacity waits for them.
     workers: InsertionMap<WorkerId, Weak<dyn Target>>,
+    /// The copy of `workers` that the waiting producers share. It is reset when they change.
+    awaited: Weak<Workers>,
     /// The items that each running actor may still hold, in case the watchdog abandons it.
     received: HashMap<WorkerId, Vec<Received<T>>>,
     /// The number of supervised tasks that have called `next`, and still run.
@@ -162,6 +164,13 @@ impl<T> State<T> {
         let has_workers = self.supervised_tasks > 0 || self.workers.len() > 0;
         let is_unattended = !has_workers && !self.items.is_empty();
         self.status.set_unattended(is_unattended);
+    }
+
+    /// Returns the workers, or none if one is a task, whose waits the deadlock detector cannot see.
+    fn visible_workers(&self) -> impl Iterator<Item = Arc<dyn Target>> {
+        let workers = self.workers.values();
+        let visible = workers.take_while(|_| !self.has_task_workers());
+        visible.filter_map(Weak::upgrade)
     }
 
     fn has_task_workers(&self) -> bool {
@@ -256,6 +265,7 @@ impl<T: Send + 'static> WorkQueueBuilder<T> {
                     pulls: InsertionMap::default(),
                     pulling: InsertionMap::default(),
                     workers: InsertionMap::default(),
+                    awaited: Weak::new(),
                     received: HashMap::new(),
                     supervised_tasks: 0,
                     has_unknown_workers: false,
@@ -511,10 +521,14 @@ impl<T: Send + 'static> Inner<T> {
         waker: &Waker,
     ) -> Poll<Admission> {
         if scope::is_probed() {
-            Registration::report(registration, Wait::Workers, self.workers(usize::MAX), waker);
+            if let Some(workers) = self.awaited_workers() {
+                let targets = workers.targets();
+                Registration::report(registration, Wait::Workers(workers), targets, waker);
+            }
         } else if scope::waiter().is_some() {
             // A cycle includes all workers, so a probe of any one of them finds it.
-            self.workers(1).into_iter().for_each(Target::expect_probe);
+            let first = self.state.locked().visible_workers().next();
+            first.into_iter().for_each(Target::expect_probe);
         }
 
         let Some(registration) = registration else {
@@ -529,18 +543,19 @@ impl<T: Send + 'static> Inner<T> {
         }
     }
 
-    /// Returns up to `count` workers, or none if one is a task, whose waits the detector cannot see.
-    fn workers(&self, count: usize) -> Vec<Arc<dyn Target>> {
-        let state = self.state.locked();
+    /// Returns the workers for which a producer waits, unless the detector cannot see their waits.
+    fn awaited_workers(&self) -> Option<Arc<Workers>> {
+        let mut state = self.state.locked();
         if state.has_task_workers() {
-            return Vec::new();
+            return None;
         }
-        state
-            .workers
-            .values()
-            .filter_map(Weak::upgrade)
-            .take(count)
-            .collect()
+
+        let workers = state.awaited.upgrade().unwrap_or_else(|| {
+            let workers = state.visible_workers().collect();
+            Arc::new(Workers::new(workers))
+        });
+        state.awaited = Arc::downgrade(&workers);
+        Some(workers)
     }
 
     /// Returns whether a draining worker must take the item with this number, because no other

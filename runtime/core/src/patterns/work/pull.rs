@@ -138,6 +138,7 @@ impl<T: Send + 'static> WorkQueue<T> {
             });
             if is_first_pull {
                 cx.cell.core.note_work_queue(&state.status);
+                state.awaited = Weak::new();
                 state.review_workers();
             }
         }
@@ -161,6 +162,7 @@ impl<T: Send + 'static> Resource for Membership<T> {
         };
         let mut state = queue.state.locked();
         let owner = state.workers.remove(self.worker);
+        state.awaited = Weak::new();
         let received = state.received.remove(&self.worker);
         state.review_workers();
         drop(state);
