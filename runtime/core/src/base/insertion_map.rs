@@ -38,11 +38,6 @@ impl<K: Copy + Eq + Hash, V> InsertionMap<K, V> {
         Some(value)
     }
 
-    pub(crate) fn get(&self, key: K) -> Option<&V> {
-        let (_, value) = self.in_order.get(self.positions.get(&key)?)?;
-        Some(value)
-    }
-
     pub(crate) fn contains(&self, key: K) -> bool {
         self.positions.contains_key(&key)
     }
@@ -53,17 +48,6 @@ impl<K: Copy + Eq + Hash, V> InsertionMap<K, V> {
 
     pub(crate) fn values(&self) -> impl Iterator<Item = &V> {
         self.in_order.values().map(|(_, value)| value)
-    }
-
-    pub(crate) fn retain(&mut self, mut stays: impl FnMut(K, &V) -> bool) {
-        let positions = &mut self.positions;
-        self.in_order.retain(|_, (key, value)| {
-            let stays = stays(*key, value);
-            if !stays {
-                positions.remove(key);
-            }
-            stays
-        });
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -90,9 +74,6 @@ mod tests {
             [30, 40, 50, 90, 11]
         );
         assert!(map.contains(9) && !map.contains(2));
-        map.retain(|key, _| key == 5);
-        assert_eq!(map.values().collect::<Vec<_>>(), [&50]);
-        assert!(!map.contains(9) && map.add(9, || 90));
-        assert_eq!((map.len(), map.get(5), map.get(4)), (2, Some(&50), None));
+        assert_eq!(map.len(), 5);
     }
 }

@@ -1,7 +1,5 @@
 //! A router's cached list of members. It is rebuilt only after a change that concerns its group.
 
-use std::sync::Arc;
-
 use treewarden_runtime::plumbing::routing::Targets;
 
 use super::member::{Member, avoid_broken_links};
@@ -36,7 +34,7 @@ impl<M: RemoteMessage> Members<M> {
     pub(super) fn new(groups: &ClusterGroups, group: &str) -> Self {
         let watches = &groups.directory.watches;
         Self {
-            list: Arc::new([]),
+            list: Targets::default(),
             stopped: Vec::new(),
             group: watches.watch(Subject::Group(group.to_owned())),
             checked_at: None,
@@ -100,7 +98,7 @@ impl<M: RemoteMessage> Members<M> {
         let found = groups.addresses(group);
         let mut members: Vec<_> = found.into_iter().filter_map(member).collect();
         avoid_broken_links(&mut members);
-        self.list = members.into();
+        self.list = members.into_iter().collect();
         self.stopped = stopped;
     }
 }
@@ -150,7 +148,8 @@ mod tests {
         groups.join("sessions", &other).unwrap();
         let target = groups.address(&other).target;
         groups.directory.set_stopped(&target, true);
-        assert!(Arc::ptr_eq(&before, &members.current(&groups, "workers")));
+        let after = members.current(&groups, "workers");
+        assert_eq!(after.version(), before.version());
 
         groups.join("workers", &other).unwrap();
         assert_eq!(members.current(&groups, "workers").len(), 2);

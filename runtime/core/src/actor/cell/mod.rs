@@ -200,6 +200,7 @@ impl Core {
         }
     }
 
+    #[inline]
     pub(crate) fn state(&self) -> AddressState {
         match self.state.load(Ordering::SeqCst) {
             state if state == AddressState::Running as u8 => AddressState::Running,

@@ -5,8 +5,9 @@
 
 use std::{
     cell::OnceCell,
+    ops::Range,
     sync::{
-        Arc, Mutex,
+        Mutex,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -20,14 +21,12 @@ use super::{
     ejection::{Ejection, Evidence},
     policy::{Candidates, Draw, PeakEwma, Routing, choose},
     target::{AskTerms, Measured, Outcome, Target},
+    targets::Targets,
 };
 use crate::base::hash::mix;
 
 /// The time that a request's deadline must leave a target, for a timeout to count against it.
 const FAIR_TIME_MIN: Duration = Duration::from_millis(100);
-
-/// A snapshot of a router's targets.
-pub type Targets<T> = Arc<[T]>;
 
 /// A router, which provides its targets and its balancer.
 pub trait Routes: Send + Sync {
@@ -61,12 +60,12 @@ pub(super) enum Tier {
 
 impl Tier {
     /// Returns the first tier that has a target, or else [`Failing`](Self::Failing).
-    pub(super) fn of<T: Target>(targets: &[T]) -> Self {
+    pub(super) fn of<T: Target>(targets: &Targets<T>) -> Self {
         Self::first(|tier| targets.iter().any(|target| tier.admits(target)))
     }
 
     /// Like [`of`](Self::of), but without the target that is asking, which cannot answer itself.
-    pub(super) fn for_ask<T: Target>(targets: &[T]) -> Self {
+    pub(super) fn for_ask<T: Target>(targets: &Targets<T>) -> Self {
         let others = || targets.iter().filter(|target| !target.is_current());
         Self::first(|tier| others().any(|target| tier.admits(target)))
     }
@@ -100,7 +99,8 @@ pub struct Balancer {
     /// Counts choices; random numbers are hashes of it and the seed.
     turn: AtomicU64,
     seed: u64,
-    /// Held while a target is ejected or readmitted. It is locked before a target's health.
+    /// Held while a target is ejected, readmitted, inserted or removed. It is locked before a
+    /// target's health.
     ejecting: Mutex<Census>,
 }
 
@@ -140,15 +140,25 @@ impl Balancer {
     /// Ejects a target for `length` or, with `None`, until it is [readmitted](Self::readmit).
     pub fn eject(&self, measured: &Measured, length: Option<Duration>) {
         let mut census = self.ejecting.locked();
-        *census = Census::default();
         measured.health(|health| health.eject_by_hand(Instant::now(), length));
+        census.record(measured);
     }
 
     /// Ends the ejection of a target, and forgets its failures.
     pub fn readmit(&self, measured: &Measured) {
         let mut census = self.ejecting.locked();
-        *census = Census::default();
         measured.health(|health| health.readmit());
+        census.record(measured);
+    }
+
+    /// Inserts a target into the router's list, at an `index` up to the length of that list.
+    pub fn insert<T: Target + Clone>(&self, targets: &mut Targets<T>, index: usize, target: T) {
+        self.ejecting.locked().insert(targets, index, target);
+    }
+
+    /// Removes the target at `index`, which must exist, from the router's list.
+    pub fn remove<T: Target + Clone>(&self, targets: &mut Targets<T>, index: usize) -> T {
+        self.ejecting.locked().remove(targets, index)
     }
 
     /// Returns whether the target is available and not ejected.
@@ -181,9 +191,9 @@ impl Balancer {
     pub(super) fn choose_for_ask<T: Target>(
         &self,
         key: Option<u64>,
-        targets: &[T],
+        targets: &Targets<T>,
     ) -> Option<usize> {
-        let is_asking = |index: usize| targets[index].is_current();
+        let is_asking = |_, target: &T| target.is_current();
         self.choose(key, targets, Tier::for_ask, Tier::Restarting, is_asking)
     }
 
@@ -193,10 +203,10 @@ impl Balancer {
     pub(super) fn choose<T: Target>(
         &self,
         key: Option<u64>,
-        targets: &[T],
-        fallback: impl FnOnce(&[T]) -> Tier,
+        targets: &Targets<T>,
+        fallback: impl FnOnce(&Targets<T>) -> Tier,
         last_resort: Tier,
-        is_excepted: impl Fn(usize) -> bool,
+        is_excepted: impl Fn(usize, &T) -> bool,
     ) -> Option<usize> {
         // Relaxed: only the addition has to be atomic.
         let turn = self.turn.fetch_add(1, Ordering::Relaxed);
@@ -280,6 +290,7 @@ fn note_failure<R: Routes>(router: &R, target: &R::Target, evidence: Evidence) {
     });
     if is_ejected {
         census.record(measured);
+        drop(census);
         router.ejected(target);
     }
 }
@@ -290,9 +301,15 @@ pub(super) fn load(in_flight: usize, queued: usize, is_handling: bool) -> usize 
     in_flight.max(queued + usize::from(is_handling))
 }
 
+#[inline(never)]
+fn load_of<T: Target>(target: &T) -> usize {
+    let queued = target.queued().unwrap_or(0);
+    load(target.measured().in_flight(), queued, target.is_handling())
+}
+
 /// The targets as the policy sees them.
 struct TargetCandidates<'a, T, E> {
-    targets: &'a [T],
+    targets: &'a Targets<T>,
     is_excepted: E,
     tier: Tier,
     near_alone: bool,
@@ -301,7 +318,7 @@ struct TargetCandidates<'a, T, E> {
     now: OnceCell<Instant>,
 }
 
-impl<T: Target, E: Fn(usize) -> bool> Candidates for TargetCandidates<'_, T, E> {
+impl<T: Target, E: Fn(usize, &T) -> bool> Candidates for TargetCandidates<'_, T, E> {
     fn count(&self) -> usize {
         self.targets.len()
     }
@@ -310,11 +327,7 @@ impl<T: Target, E: Fn(usize) -> bool> Candidates for TargetCandidates<'_, T, E> 
         let target = &self.targets[index];
         (!self.near_alone || target.is_near())
             && self.tier.admits(target)
-            && !(self.is_excepted)(index)
-    }
-
-    fn identity(&self, index: usize) -> u64 {
-        self.targets[index].identity()
+            && !(self.is_excepted)(index, target)
     }
 
     fn tie_breaker(&self, index: usize) -> u64 {
@@ -322,13 +335,18 @@ impl<T: Target, E: Fn(usize) -> bool> Candidates for TargetCandidates<'_, T, E> 
     }
 
     fn outstanding(&self, index: usize) -> usize {
-        let target = &self.targets[index];
-        let in_flight = target.measured().in_flight();
-        load(
-            in_flight,
-            target.queued().unwrap_or(0),
-            target.is_handling(),
-        )
+        load_of(&self.targets[index])
+    }
+
+    fn mixed_identities_from(&self, index: usize) -> &[u64] {
+        self.targets.mixed_identities_from(index)
+    }
+
+    fn first_below(&self, range: Range<usize>, outstanding: usize) -> Option<usize> {
+        // The load is at least the number of asks, which is much cheaper to read than a mailbox.
+        self.targets.position(range, |target| {
+            target.measured().in_flight() < outstanding && load_of(target) < outstanding
+        })
     }
 
     fn latency(&self, index: usize) -> Option<f64> {

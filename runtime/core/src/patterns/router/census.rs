@@ -1,49 +1,85 @@
 //! Counts the ejected targets of a router, without inspecting all targets at each failure.
 
-use std::{
-    any::Any,
-    cmp::Reverse,
-    collections::{BinaryHeap, HashSet},
-    sync::{Arc, Weak},
-};
+use std::collections::{BTreeSet, HashMap};
 
 use tokio::time::Instant;
 
 use super::{
-    balancer::Targets,
     target::{Measured, Target},
+    targets::Targets,
 };
 
-/// The ejections among one list of targets. It stays valid while the balancer records each new
-/// ejection here, and must be replaced after a manual change.
+/// The ejections among one list of targets. The balancer records each change of an ejection or of
+/// that list here.
 #[derive(Debug, Default)]
 pub(super) struct Census {
-    /// A `Weak<[T]>` of the list that was counted. It keeps another list from reusing the address.
-    counted: Option<Box<dyn Any + Send>>,
-    /// The addresses of the measurements in that list.
-    members: HashSet<usize>,
-    ends: BinaryHeap<Reverse<Instant>>,
-    /// The number of ejections that last until a readmission.
-    without_end: usize,
+    /// The version of the list that was counted.
+    counted: Option<u64>,
+    /// The end of each target's latest ejection, by the address of its measurements.
+    members: HashMap<usize, Option<End>>,
+    /// The ejections that are not known to be over.
+    ejections: BTreeSet<(End, usize)>,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum End {
+    At(Instant),
+    Readmission,
+}
+
+fn address(measured: &Measured) -> usize {
+    std::ptr::from_ref(measured).addr()
+}
+
+/// The caller of these methods must not hold the lock of any target's health.
 impl Census {
-    /// Recounts the ejections if the list of targets has been replaced. The caller must not hold
-    /// the lock of any target's health.
+    /// Recounts the ejections, unless `targets` is the list that was counted.
     pub(super) fn follow<T: Target>(&mut self, targets: &Targets<T>) {
-        let list = Arc::downgrade(targets);
-        let counted = self
-            .counted
-            .as_ref()
-            .and_then(|counted| counted.downcast_ref());
-        if counted.is_some_and(|counted: &Weak<[T]>| counted.ptr_eq(&list)) {
+        if self.counted == Some(targets.version()) {
             return;
         }
 
         *self = Self::default();
-        self.counted = Some(Box::new(list));
-        for measured in targets.iter().map(Target::measured) {
-            self.members.insert(std::ptr::from_ref(measured).addr());
+        self.counted = Some(targets.version());
+        for target in targets.iter() {
+            self.add(target.measured());
+        }
+    }
+
+    pub(super) fn insert<T: Target + Clone>(
+        &mut self,
+        targets: &mut Targets<T>,
+        index: usize,
+        target: T,
+    ) {
+        let is_counted = self.counted == Some(targets.version());
+        targets.insert(index, target);
+        if is_counted {
+            self.counted = Some(targets.version());
+            self.add(targets[index].measured());
+        }
+    }
+
+    pub(super) fn remove<T: Target + Clone>(
+        &mut self,
+        targets: &mut Targets<T>,
+        index: usize,
+    ) -> T {
+        let is_counted = self.counted == Some(targets.version());
+        let removed = targets.remove(index);
+        if is_counted {
+            self.counted = Some(targets.version());
+            let address = address(removed.measured());
+            if let Some(Some(end)) = self.members.remove(&address) {
+                self.ejections.remove(&(end, address));
+            }
+        }
+        removed
+    }
+
+    fn add(&mut self, measured: &Measured) {
+        self.members.entry(address(measured)).or_default();
+        if measured.has_history() {
             self.record(measured);
         }
     }
@@ -51,19 +87,28 @@ impl Census {
     /// Records the latest ejection of a target, which may be over already.
     pub(super) fn record(&mut self, measured: &Measured) {
         // A target that has left the router may still fail an ask.
-        if !measured.has_history() || !self.members.contains(&std::ptr::from_ref(measured).addr()) {
+        let address = address(measured);
+        let Some(recorded) = self.members.get_mut(&address) else {
             return;
-        }
-        measured.health(|health| match health.ejection_end() {
-            Some(end) => self.ends.push(Reverse(end)),
-            None => self.without_end += usize::from(health.is_ejected(Instant::now())),
+        };
+
+        let end = measured.health(|health| match health.ejection_end() {
+            Some(end) => Some(End::At(end)),
+            None => health
+                .is_ejected(Instant::now())
+                .then_some(End::Readmission),
         });
+        if let Some(earlier) = std::mem::replace(recorded, end) {
+            self.ejections.remove(&(earlier, address));
+        }
+        self.ejections.extend(end.map(|end| (end, address)));
     }
 
     pub(super) fn ejected(&mut self, now: Instant) -> usize {
-        while self.ends.peek().is_some_and(|Reverse(end)| *end <= now) {
-            self.ends.pop();
+        let is_over = |(end, _): &(End, usize)| *end <= End::At(now);
+        while self.ejections.first().is_some_and(is_over) {
+            self.ejections.pop_first();
         }
-        self.ends.len() + self.without_end
+        self.ejections.len()
     }
 }

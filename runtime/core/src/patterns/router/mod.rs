@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `mod` | [`Router`]: the list of workers and their state |
 //! | `target` | [`Target`]: the trait for destinations, and their measurements |
+//! | `targets` | [`Targets`]: the list of targets, which is copied on write |
 //! | `balancer` | [`Balancer`]: selection and ejection of targets |
 //! | `policy` | [`Routing`]: the selection algorithms; sans-I/O |
 //! | `latency` | the latency estimate of a target; sans-I/O |
@@ -22,9 +23,9 @@
 //! cluster.
 //!
 //! A router is not an actor. The sender selects a worker in its own task and pushes directly into
-//! that worker's mailbox, so backpressure reaches the sender. Senders select from a copy of the
-//! worker list, which the first sender after a change creates. No lock is held while a message is
-//! queued. A router never starts or stops workers, which is the job of a pool.
+//! that worker's mailbox, so backpressure reaches the sender. Senders select from a snapshot of the
+//! worker list, so no lock is held while a message is queued. A router never starts or stops workers,
+//! which is the job of a pool.
 
 mod balancer;
 mod blocking;
@@ -38,28 +39,30 @@ mod policy;
 mod send;
 mod shown;
 mod target;
+mod targets;
 mod wait;
 mod woken;
 mod worker;
 
 use std::{
+    collections::{HashMap, hash_map::Entry},
     fmt,
     future::Future,
     hash::Hash,
     panic::{RefUnwindSafe, UnwindSafe},
-    sync::{Arc, PoisonError, RwLock, RwLockWriteGuard},
+    sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard},
     time::Duration,
 };
 
 use crate::{
     actor::reference::ActorRef,
-    base::{hash::hash_of, insertion_map::InsertionMap},
+    base::hash::hash_of,
     message::{error::AskError, reply::Reply},
 };
 
 pub(crate) use self::fan_out::FanOut;
 pub use self::{
-    balancer::{Balancer, Routes, Targets, note, report},
+    balancer::{Balancer, Routes, note, report},
     ejection::{Ejection, Health},
     error::{RouteError, RoutedAskError},
     gather::{Gather, Gathered, Need, TooFew, collect},
@@ -67,6 +70,7 @@ pub use self::{
     policy::{Candidates, Draw, PeakEwma, Routing, choose},
     send::{Broadcast, RoutedAsk, Unrouted, UnroutedOf, ask, broadcast, tell, try_tell},
     target::{AskTerms, Measured, Outcome, Refusal, RefusalOf, Target},
+    targets::Targets,
     wait::tell_until,
     worker::Worker,
 };
@@ -128,12 +132,39 @@ struct Inner<M> {
 }
 
 struct Roster<M> {
-    /// The workers, keyed by the address of their cell.
-    all: InsertionMap<usize, Worker<M>>,
-    /// The senders' copy of the list, or `None` after a change.
-    copy: Option<Targets<Worker<M>>>,
+    /// The workers in the order of their numbers.
+    all: Targets<Worker<M>>,
+    /// The number of each worker, by the address of its cell.
+    numbers: HashMap<usize, u64>,
+    added: u64,
     /// The number of workers at which ended workers are next removed.
     looked_through_at: usize,
+}
+
+impl<M: Send + 'static> Roster<M> {
+    fn index_of(&self, worker: &ActorRef<M>) -> Option<usize> {
+        let number = self.numbers.get(&worker.cell.address())?;
+        let index = self.all.binary_search_by(|known| known.number.cmp(number));
+        index.ok()
+    }
+
+    fn add(&mut self, balancer: &Balancer, reference: ActorRef<M>) {
+        let Entry::Vacant(vacant) = self.numbers.entry(reference.cell.address()) else {
+            return;
+        };
+        let mut worker = Worker::new(reference);
+        worker.number = *vacant.insert(self.added);
+        self.added += 1;
+
+        let end = self.all.len();
+        balancer.insert(&mut self.all, end, worker);
+    }
+
+    fn remove(&mut self, balancer: &Balancer, index: usize) -> Worker<M> {
+        let removed = balancer.remove(&mut self.all, index);
+        self.numbers.remove(&removed.reference.cell.address());
+        removed
+    }
 }
 
 /// Below this number of workers, every addition removes the ended ones.
@@ -170,8 +201,9 @@ impl RouterBuilder {
             inner: Arc::new(Inner {
                 balancer: Balancer::new(self.routing, self.ejection, self.seed),
                 workers: RwLock::new(Roster {
-                    all: InsertionMap::default(),
-                    copy: None,
+                    all: Targets::default(),
+                    numbers: HashMap::new(),
+                    added: 0,
                     looked_through_at: 0,
                 }),
             }),
@@ -215,31 +247,26 @@ impl<M: Send + 'static> Router<M> {
         let mut gone = Vec::new();
         let mut roster = self.roster();
         if roster.all.len() >= roster.looked_through_at {
-            roster.all.retain(|_, known| {
-                let is_gone = known.reference.is_gone();
-                gone.extend(is_gone.then(|| known.clone()));
-                !is_gone
-            });
+            for index in (0..roster.all.len()).rev() {
+                if roster.all[index].reference.is_gone() {
+                    gone.push(roster.remove(self.balancer(), index));
+                }
+            }
             let count = roster.all.len();
             roster.looked_through_at = if count < FEW { 0 } else { 2 * count };
         }
-        let key = worker.cell.address();
-        roster.all.add(key, || Worker::new(worker));
-        let copy = roster.copy.take();
+        roster.add(self.balancer(), worker);
         drop(roster);
         // These may be the last references.
-        drop((gone, copy));
+        drop(gone);
     }
 
     /// Removes a worker, or returns `None` if it is not in the router. The router no longer
     /// chooses it. It keeps the messages that are queued, or that already wait for its capacity.
     pub fn remove(&self, worker: &ActorRef<M>) -> Option<Leaving<M>> {
         let mut roster = self.roster();
-        let removed = roster.all.remove(worker.cell.address())?;
-        let copy = roster.copy.take();
-        drop(roster);
-        drop(copy);
-        Some(Leaving(removed))
+        let index = roster.index_of(worker)?;
+        Some(Leaving(roster.remove(self.balancer(), index)))
     }
 
     /// Returns the workers with their current state.
@@ -261,8 +288,7 @@ impl<M: Send + 'static> Router<M> {
     /// How many workers there are, eligible or not.
     #[must_use]
     pub fn count(&self) -> usize {
-        let roster = self.inner.workers.read();
-        roster.unwrap_or_else(PoisonError::into_inner).all.len()
+        self.read_roster().all.len()
     }
 
     /// Excludes a worker for a time or, with `None`, until it is [readmitted](Self::readmit).
@@ -292,11 +318,17 @@ impl<M: Send + 'static> Router<M> {
 
     fn with_worker(&self, worker: &ActorRef<M>, act: impl FnOnce(&Worker<M>)) -> bool {
         let found = {
-            let roster = self.inner.workers.read();
-            let roster = roster.unwrap_or_else(PoisonError::into_inner);
-            roster.all.get(worker.cell.address()).cloned()
+            let roster = self.read_roster();
+            roster
+                .index_of(worker)
+                .map(|index| roster.all[index].clone())
         };
         found.map(|worker| act(&worker)).is_some()
+    }
+
+    fn read_roster(&self) -> RwLockReadGuard<'_, Roster<M>> {
+        let roster = self.inner.workers.read();
+        roster.unwrap_or_else(PoisonError::into_inner)
     }
 
     fn roster(&self) -> RwLockWriteGuard<'_, Roster<M>> {
@@ -441,17 +473,7 @@ impl<M: Send + 'static> Routes for Router<M> {
     }
 
     fn targets(&self) -> Targets<Worker<M>> {
-        {
-            let roster = self.inner.workers.read();
-            let roster = roster.unwrap_or_else(PoisonError::into_inner);
-            if let Some(workers) = &roster.copy {
-                return workers.clone();
-            }
-        }
-        let mut roster = self.roster();
-        let Roster { all, copy, .. } = &mut *roster;
-        copy.get_or_insert_with(|| all.values().cloned().collect())
-            .clone()
+        self.read_roster().all.clone()
     }
 
     fn ask_error(error: Option<AskError>) -> RoutedAskError {

@@ -9,7 +9,7 @@
 //! removed, only its keys move. For thousands of workers, a hash ring would be cheaper but would
 //! distribute keys less evenly.
 
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
 use treewarden_base::random;
 
@@ -23,8 +23,8 @@ pub enum Routing {
     /// Chooses the workers in turn. Use it for uniform workers and messages.
     RoundRobin,
     /// Chooses the worker with the lowest load: its pending asks through this router, or its
-    /// queued messages and the one that it is handling, whichever is more. It reads all loads for
-    /// each message, and breaks ties in turn.
+    /// queued messages and the one that it is handling, whichever is more. It breaks ties in
+    /// turn, and reads loads until it finds an idle worker.
     LeastLoaded,
     /// Picks two workers at random, and chooses the one with the lower product of latency and load
     /// (Mitzenmacher, "The Power of Two Choices in Randomized Load Balancing", 1996; Finagle's
@@ -61,14 +61,17 @@ pub trait Candidates {
     fn count(&self) -> usize;
     /// Returns whether the candidate can currently receive messages.
     fn is_eligible(&self, index: usize) -> bool;
-    /// Returns an identity that is stable across restarts and resizes.
-    fn identity(&self, index: usize) -> u64;
+    /// Returns the [`mix`] of the identity of this candidate, and those of any number of the next
+    /// ones. An identity is stable across restarts and resizes.
+    fn mixed_identities_from(&self, index: usize) -> &[u64];
     /// Returns a stable number that divides the keys among candidates with the same identity.
     fn tie_breaker(&self, _index: usize) -> u64 {
         0
     }
     /// Returns the candidate's number of outstanding messages.
     fn outstanding(&self, index: usize) -> usize;
+    /// Returns the first candidate in `range` that has fewer than `outstanding` messages.
+    fn first_below(&self, range: Range<usize>, outstanding: usize) -> Option<usize>;
     /// Returns the candidate's latency in nanoseconds, or `None` if it is unknown.
     fn latency(&self, index: usize) -> Option<f64>;
 }
@@ -97,16 +100,62 @@ pub fn choose(routing: Routing, draw: Draw, candidates: &impl Candidates) -> Opt
 
 /// Returns the eligible candidate with the highest combined hash of identity and key.
 fn highest(key: u64, candidates: &impl Candidates) -> Option<usize> {
-    let hash = |number| mix(key ^ mix(number));
-    let second_hash = |index| hash(candidates.tie_breaker(index));
-    (0..candidates.count())
-        .filter(|&index| candidates.is_eligible(index))
-        .map(|index| (index, hash(candidates.identity(index))))
-        .max_by(|&(one, one_hash), &(other, other_hash)| {
-            let break_tie = || second_hash(one).cmp(&second_hash(other));
-            one_hash.cmp(&other_hash).then_with(break_tie)
-        })
-        .map(|(index, _)| index)
+    // The first band has about four hashes, and at least one for 98% of the keys.
+    let share = u64::MAX.checked_div(candidates.count() as u64)?;
+    let mut band = share.saturating_mul(4);
+    loop {
+        let leader = highest_from(u64::MAX - band, key, candidates);
+        if leader.is_some() || band == u64::MAX {
+            return leader;
+        }
+        band = band.saturating_mul(8);
+    }
+}
+
+/// Like [`highest`], but ignores the candidates whose hashes are well below `floor`. A hash costs far
+/// less than a check of eligibility, so only a candidate that can take the lead is checked.
+fn highest_from(mut floor: u64, key: u64, candidates: &impl Candidates) -> Option<usize> {
+    let second_hash = |index| mix(key ^ mix(candidates.tie_breaker(index)));
+    let mut leader = None;
+    let mut from = 0;
+    while from < candidates.count() {
+        let mixed_identities = candidates.mixed_identities_from(from);
+        let Some(offset) = first_near_floor(floor, key, mixed_identities) else {
+            from += mixed_identities.len();
+            continue;
+        };
+
+        let index = from + offset;
+        let own_hash = mix(key ^ mixed_identities[offset]);
+        let takes_lead = leader.is_none_or(|leader| {
+            own_hash > floor || (own_hash == floor && second_hash(index) >= second_hash(leader))
+        });
+        if takes_lead && candidates.is_eligible(index) {
+            leader = Some(index);
+            floor = own_hash;
+        }
+        from = index + 1;
+    }
+    leader
+}
+
+/// Returns the position of the first hash whose leading bits reach those of `floor`.
+fn first_near_floor(floor: u64, key: u64, mixed_identities: &[u64]) -> Option<usize> {
+    // The last step of `mix` leaves these bits as they are, so the compiler omits it.
+    let leading_bits = |hash: u64| (hash >> 33) as u32;
+    let bits_of = |mixed_identity: &u64| leading_bits(mix(key ^ mixed_identity));
+    let floor = leading_bits(floor);
+
+    // A group is tested without an early exit, so that the compiler can use vector instructions.
+    let mut skipped = 0;
+    for group in mixed_identities.chunks(32) {
+        if group.iter().map(bits_of).fold(0, u32::max) >= floor {
+            let offset = group.iter().position(|mixed| bits_of(mixed) >= floor)?;
+            return Some(skipped + offset);
+        }
+        skipped += group.len();
+    }
+    None
 }
 
 fn at_turn(draw: Draw, candidates: &impl Candidates) -> Option<usize> {
@@ -124,11 +173,23 @@ fn at_turn(draw: Draw, candidates: &impl Candidates) -> Option<usize> {
 fn least_loaded(draw: Draw, candidates: &impl Candidates) -> Option<usize> {
     // The first candidate wins a tie.
     let first = at_turn(draw, candidates)?;
-    let count = candidates.count();
-    (0..count)
-        .map(|offset| (first + offset) % count)
-        .filter(|&index| candidates.is_eligible(index))
-        .min_by_key(|&index| candidates.outstanding(index))
+    let mut chosen = first;
+    let mut lowest = candidates.outstanding(first);
+
+    for mut range in [first + 1..candidates.count(), 0..first] {
+        while lowest > 0
+            && let Some(index) = candidates.first_below(range.clone(), lowest)
+        {
+            // Another thread may have sent a message since the scan read this load.
+            let outstanding = candidates.outstanding(index);
+            if outstanding < lowest && candidates.is_eligible(index) {
+                chosen = index;
+                lowest = outstanding;
+            }
+            range.start = index + 1;
+        }
+    }
+    Some(chosen)
 }
 
 fn sooner_of_two(random: u64, candidates: &impl Candidates) -> Option<usize> {
@@ -157,14 +218,21 @@ fn cost(index: usize, candidates: &impl Candidates) -> f64 {
     }
 }
 
+/// The number of random candidates that are tried before the eligible ones are counted.
+const DRAWS_MAX: usize = 32;
+
 /// Selects uniformly among the eligible candidates other than `but`.
 fn at_random(random: u64, but: Option<usize>, candidates: &impl Candidates) -> Option<usize> {
     let count = candidates.count();
     let may = |index: &usize| Some(*index) != but && candidates.is_eligible(*index);
-    let first = within(random, count)?;
-    if may(&first) {
-        return Some(first);
+
+    // Unless most candidates are ineligible, a few draws spare the count.
+    let draws = std::iter::successors(Some(random), |random| Some(mix(!random)));
+    let draws = draws.take(DRAWS_MAX.min(count));
+    if let Some(drawn) = draws.map(|random| random::below(random, count)).find(may) {
+        return Some(drawn);
     }
+
     let eligible = (0..count).filter(may).count();
     let place = within(mix(random), eligible)?;
 
@@ -185,6 +253,7 @@ mod tests {
     #[derive(Clone, Copy)]
     struct Worker {
         identity: u64,
+        mixed_identity: u64,
         eligible: bool,
         outstanding: usize,
         latency: Option<f64>,
@@ -194,6 +263,7 @@ mod tests {
         fn idle(identity: u64) -> Self {
             Self {
                 identity,
+                mixed_identity: mix(identity),
                 eligible: true,
                 outstanding: 0,
                 latency: None,
@@ -208,11 +278,14 @@ mod tests {
         fn is_eligible(&self, index: usize) -> bool {
             self[index].eligible
         }
-        fn identity(&self, index: usize) -> u64 {
-            self[index].identity
+        fn mixed_identities_from(&self, index: usize) -> &[u64] {
+            std::slice::from_ref(&self[index].mixed_identity)
         }
         fn outstanding(&self, index: usize) -> usize {
             self[index].outstanding
+        }
+        fn first_below(&self, mut range: Range<usize>, outstanding: usize) -> Option<usize> {
+            range.find(|&index| self[index].outstanding < outstanding)
         }
         fn latency(&self, index: usize) -> Option<f64> {
             self[index].latency
@@ -311,6 +384,36 @@ mod tests {
         workers[3].eligible = false;
         for turn in 0..8 {
             assert_eq!(choose(Routing::LeastLoaded, draw(turn), &workers), Some(1));
+        }
+    }
+
+    #[test]
+    fn choices_equal_those_of_a_comparison_of_all_workers() {
+        for seed in 0..2000 {
+            let mut random = random::Random::new(seed);
+            let count = 1 + random.below(200);
+            let eligible_share = random.unit();
+            let lowest = random.below(3);
+            let worker = |_| Worker {
+                eligible: random.chance(eligible_share),
+                outstanding: lowest + random.below(count),
+                ..Worker::idle(random.up_to(2 * count as u64))
+            };
+            let workers: Vec<_> = (0..count).map(worker).collect();
+            let is_eligible = |index: &usize| workers[*index].eligible;
+
+            // This formula must never change, or two releases would disagree on the owner of a key.
+            let hash = |index: &usize| mix(seed ^ mix(workers[*index].identity));
+            let owner = (0..count).filter(is_eligible).max_by_key(hash);
+            assert_eq!(choose(P2C, keyed(seed), &workers), owner, "seed {seed}");
+
+            let draw = draw(seed as usize);
+            let least_loaded = at_turn(draw, &workers).and_then(|first| {
+                let in_turn = (first..count).chain(0..first).filter(is_eligible);
+                in_turn.min_by_key(|&index| workers[index].outstanding)
+            });
+            let chosen = choose(Routing::LeastLoaded, draw, &workers);
+            assert_eq!(chosen, least_loaded, "seed {seed}");
         }
     }
 

@@ -5,7 +5,7 @@ use std::{
     future::{Future, IntoFuture},
     marker::PhantomData,
     pin::Pin,
-    slice, thread,
+    thread,
     time::Duration,
 };
 
@@ -17,6 +17,7 @@ use super::{
     fan_out::ends_slice,
     gather::{Gathered, Need, TooFew, collect},
     target::{AskTerms, InFlight, Outcome, Refusal, RefusalOf, Target},
+    targets::{Iter, Targets},
     wait::Wait,
 };
 use crate::{
@@ -121,7 +122,7 @@ pub async fn tell<R: Routes>(
 pub(super) fn queue<R: Routes>(
     router: &R,
     key: Option<u64>,
-    targets: &[R::Target],
+    targets: &Targets<R::Target>,
     unreachable: &mut Vec<u64>,
     mut message: MessageOf<R>,
 ) -> Tried<R::Target> {
@@ -139,9 +140,7 @@ pub(super) fn queue<R: Routes>(
     let mut scan_tier = None;
 
     loop {
-        let is_unreachable = |index: usize| {
-            !unreachable.is_empty() && unreachable.contains(&targets[index].identity())
-        };
+        let is_unreachable = |target: &R::Target| unreachable.contains(&target.identity());
         // A keyed message always uses the policy, so that all senders select the same substitute
         // for its owner.
         let next = if key.is_some() || passed_over.len() < CHOICES {
@@ -151,8 +150,8 @@ pub(super) fn queue<R: Routes>(
             } else {
                 Tier::Eligible
             };
-            balancer.choose(key, targets, Tier::of, last_resort, |index| {
-                passed_over.contains(&index) || is_unreachable(index)
+            balancer.choose(key, targets, Tier::of, last_resort, |index, target| {
+                passed_over.contains(&index) || is_unreachable(target)
             })
         } else {
             let tier = *scan_tier.get_or_insert_with(|| Tier::of(targets));
@@ -165,7 +164,7 @@ pub(super) fn queue<R: Routes>(
                 let is_next = is_its_round
                     && tier.admits(target)
                     && !passed_over[..CHOICES].contains(&index)
-                    && !is_unreachable(index);
+                    && !is_unreachable(target);
                 is_next.then_some(index)
             })
         };
@@ -295,7 +294,7 @@ where
     let mut counts = Broadcast::default();
     let mut full = Vec::new();
     let mut pass = Pass {
-        unvisited: targets.iter(),
+        unvisited: Iter::new(&targets),
         tier: Tier::of(&targets),
         message,
     };
@@ -323,7 +322,7 @@ where
 /// The first pass of a broadcast. Dropping it completes the pass, so that a cancelled broadcast
 /// skips only the targets that are full.
 struct Pass<'a, T: Target<Message: Clone>> {
-    unvisited: slice::Iter<'a, T>,
+    unvisited: Iter<'a, T>,
     tier: Tier,
     message: T::Message,
 }
@@ -342,7 +341,7 @@ impl<T: Target<Message: Clone>> Drop for Pass<'_, T> {
         if thread::panicking() {
             return;
         }
-        for target in self.unvisited.clone() {
+        while let Some(target) = self.unvisited.next() {
             self.offer(target);
         }
     }
@@ -430,16 +429,17 @@ impl<M, T, F, R: fmt::Debug> fmt::Debug for RoutedAsk<'_, M, T, F, R> {
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::atomic::{AtomicUsize, Ordering};
+pub(super) mod tests {
+    use std::sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    };
 
     use super::*;
     use crate::{
-        AskError, PeakEwma, Routing,
-        patterns::router::{
-            balancer::{Balancer, Targets},
-            target::Measured,
-        },
+        AskError, Ejection, PeakEwma, Routing,
+        base::hash::mix,
+        patterns::router::{balancer::Balancer, target::Measured},
     };
 
     /// What a peer does with a message.
@@ -452,13 +452,27 @@ mod tests {
         IsUnavailable,
     }
 
-    struct Peer {
+    #[derive(Clone)]
+    pub(crate) struct Peer {
         number: u64,
         mood: Mood,
         is_near: bool,
-        tried: AtomicUsize,
-        checked: AtomicUsize,
-        measured: Measured,
+        tried: Arc<AtomicUsize>,
+        checked: Arc<AtomicUsize>,
+        measured: Arc<Measured>,
+    }
+
+    impl Peer {
+        pub(crate) fn numbered(number: u64) -> Self {
+            Self {
+                number,
+                mood: Mood::Takes,
+                is_near: true,
+                tried: Arc::default(),
+                checked: Arc::default(),
+                measured: Arc::default(),
+            }
+        }
     }
 
     impl Target for Peer {
@@ -522,12 +536,9 @@ mod tests {
         /// Creates peers, of which the first `near` are near.
         fn new(routing: Routing, near: usize, moods: &[Mood]) -> Self {
             let peer = |(number, &mood): (usize, &Mood)| Peer {
-                number: number as u64,
                 mood,
                 is_near: number < near,
-                tried: AtomicUsize::new(0),
-                checked: AtomicUsize::new(0),
-                measured: Measured::default(),
+                ..Peer::numbered(number as u64)
             };
             Self {
                 balancer: Balancer::new(routing, None, Some(7)).stay_near(true),
@@ -590,6 +601,66 @@ mod tests {
         assert_eq!(try_tell(&peers, None, "one"), Err(Unrouted::Full("one")));
         let checked = peers.peers[0].checked.load(Ordering::Relaxed);
         assert!(checked < 20, "{checked}");
+    }
+
+    #[test]
+    fn every_policy_checks_few_targets_for_a_message() {
+        let mut moods = [Mood::Takes; 1000];
+        moods[..500].fill(Mood::IsUnavailable);
+        for routing in ALL {
+            let peers = Peers::new(routing, 1000, &moods);
+            for number in 0..100 {
+                assert_eq!(try_tell(&peers, None, "one"), Ok(()));
+                assert_eq!(try_tell(&peers, Some(number), "two"), Ok(()));
+            }
+            let checked = |peer: &Peer| peer.checked.load(Ordering::Relaxed);
+            let checked: usize = peers.peers.iter().map(checked).sum();
+            assert!(checked < 200 * 10, "{routing:?}: {checked}");
+        }
+    }
+
+    #[test]
+    fn key_goes_to_the_highest_hash_in_a_list_of_many_pages() {
+        let mut moods = [Mood::Takes; 203];
+        moods[20..90].fill(Mood::IsUnavailable);
+        let peers = Peers::new(Routing::RoundRobin, 0, &moods);
+        for key in 0..500 {
+            assert_eq!(try_tell(&peers, Some(key), "one"), Ok(()));
+            let owner = (0..20)
+                .chain(90..203)
+                .max_by_key(|&peer| mix(key ^ mix(peer as u64)));
+            assert_eq!(peers.tried().iter().position(|&tried| tried > 0), owner);
+        }
+    }
+
+    #[test]
+    fn ejections_are_counted_through_changes_of_the_list() {
+        let mut random = treewarden_base::random::Random::new(1);
+        let ejection = Ejection::after(1).lasting(Duration::from_hours(1), Duration::ZERO);
+        let mut router = Peers {
+            balancer: Balancer::new(Routing::RoundRobin, Some(ejection), None),
+            peers: Targets::default(),
+        };
+        for number in 0..2000 {
+            let Peers { balancer, peers } = &mut router;
+            balancer.insert(peers, random.below(peers.len()), Peer::numbered(number));
+            let chosen = peers[random.below(peers.len())].clone();
+            match random.below(4) {
+                0 => balancer.eject(&chosen.measured, None),
+                1 => balancer.readmit(&chosen.measured),
+                _ => {}
+            }
+            if peers.len() > 10 {
+                balancer.remove(peers, random.below(peers.len()));
+            }
+
+            let is_ejected = |peer: &&Peer| peer.measured.is_ejected();
+            let has_room = ejection.has_room(peers.iter().filter(is_ejected).count(), peers.len());
+            let failing = peers[random.below(peers.len())].clone();
+            let expected = failing.measured.is_ejected() || has_room;
+            note(&router, &failing, Outcome::Failed);
+            assert_eq!(failing.measured.is_ejected(), expected, "step {number}");
+        }
     }
 
     #[test]

@@ -219,6 +219,7 @@ pub struct Measured {
 
 impl Measured {
     /// Asks through the router that have not ended.
+    #[inline]
     pub fn in_flight(&self) -> usize {
         self.in_flight.load(Ordering::Relaxed)
     }

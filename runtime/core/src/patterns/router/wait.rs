@@ -18,6 +18,7 @@ use treewarden_base::env::thread;
 use super::{
     balancer::{Routes, Tier},
     target::{Refusal, Target},
+    targets::Targets,
 };
 use crate::actor::{blocking::is_async_context, monitor::Monitor, withdrawal::DirectTell};
 
@@ -85,7 +86,7 @@ impl<'a, R: Routes> Wait<'a, R> {
     }
 
     /// Returns whether the message could be routed to another target than `target`.
-    fn has_substitute(&self, target: &R::Target, targets: &[R::Target]) -> bool {
+    fn has_substitute(&self, target: &R::Target, targets: &Targets<R::Target>) -> bool {
         let tier = Tier::of(targets);
         targets.iter().any(|other| {
             // Identities can be equal. Measurements are unique, and outlast a new list of targets.

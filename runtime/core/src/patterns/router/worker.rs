@@ -25,6 +25,8 @@ use crate::{
 pub struct Worker<M> {
     pub(super) reference: ActorRef<M>,
     identity: u64,
+    /// The number of workers that its router has added earlier.
+    pub(super) number: u64,
     pub(super) measured: Arc<Measured>,
 }
 
@@ -34,6 +36,7 @@ impl<M: Send + 'static> Worker<M> {
     pub fn new(reference: ActorRef<M>) -> Self {
         Self {
             identity: hash_of(&*reference.path()),
+            number: 0,
             reference,
             measured: Arc::default(),
         }
@@ -51,6 +54,7 @@ impl<M> Clone for Worker<M> {
         Self {
             reference: self.reference.clone(),
             identity: self.identity,
+            number: self.number,
             measured: self.measured.clone(),
         }
     }
