@@ -140,6 +140,7 @@ fn highest_from(mut floor: u64, key: u64, candidates: &impl Candidates) -> Optio
 }
 
 /// Returns the position of the first hash whose leading bits reach those of `floor`.
+#[multiversion::multiversion(targets("x86_64+avx2"))]
 fn first_near_floor(floor: u64, key: u64, mixed_identities: &[u64]) -> Option<usize> {
     // The last step of `mix` leaves these bits as they are, so the compiler omits it.
     let leading_bits = |hash: u64| (hash >> 33) as u32;
