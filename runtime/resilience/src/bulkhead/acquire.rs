@@ -4,7 +4,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use super::machine::{Entry, Full, Ticket};
-use super::pool::{Bulkhead, Permit, Waiter};
+use super::pool::{Bulkhead, Permit};
 
 /// The future of [`Bulkhead::acquire`].
 #[must_use = "a future does nothing unless it is polled"]
@@ -42,30 +42,28 @@ impl Future for Acquire {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let this = &mut *self;
-        // Clone the waker before locking, because a waker runs foreign code.
-        let waker = context.waker().clone();
-        let bulkhead = this.bulkhead.clone();
-        let mut pool = bulkhead.pool();
+        // A waker runs foreign code, so it is cloned before the lock, and dropped after it.
         match this.stage {
-            Stage::NotYetQueued => match pool.queue.enter(this.weight, true) {
-                Ok(Entry::Granted) => this.done(Ok(())),
-                Ok(Entry::Waiting(ticket)) => {
-                    pool.waiters.insert(ticket, Waiter::Queued(waker));
-                    this.stage = Stage::Queued(ticket);
-                    Poll::Pending
+            Stage::NotYetQueued => {
+                let mut waker = Some(context.waker().clone());
+                let entry = this.bulkhead.queue().enter(this.weight, &mut waker);
+                match entry {
+                    Ok(Entry::Granted) => this.done(Ok(())),
+                    Ok(Entry::Waiting(ticket)) => {
+                        this.stage = Stage::Queued(ticket);
+                        Poll::Pending
+                    }
+                    Err(full) => this.done(Err(full)),
                 }
-                Err(full) => this.done(Err(full)),
-            },
-            Stage::Queued(ticket) => match pool.waiters.remove(&ticket) {
-                Some(Waiter::Granted) => this.done(Ok(())),
-                old @ (Some(Waiter::Queued(_)) | None) => {
-                    pool.waiters.insert(ticket, Waiter::Queued(waker));
-                    drop(pool);
-                    // Dropped after the lock, for the same reason.
-                    drop(old);
-                    Poll::Pending
+            }
+            Stage::Queued(ticket) => {
+                let mut waker = context.waker().clone();
+                if let Some(stored) = this.bulkhead.queue().waker_of(ticket) {
+                    std::mem::swap(stored, &mut waker);
+                    return Poll::Pending;
                 }
-            },
+                this.done(Ok(()))
+            }
             Stage::Done => panic!("an Acquire was polled again after it had returned its permit"),
         }
     }
@@ -76,14 +74,14 @@ impl Drop for Acquire {
         let Stage::Queued(ticket) = self.stage else {
             return;
         };
-        let mut waiter = None;
-        self.bulkhead.change(|pool| {
-            waiter = pool.waiters.remove(&ticket);
-            if !pool.queue.leave(ticket) {
+        let mut waker = None;
+        self.bulkhead.change(|queue| {
+            waker = queue.leave(ticket);
+            if waker.is_none() {
                 // The permit was granted but never collected, so pass it on.
-                pool.queue.give_back(self.weight);
+                queue.give_back(self.weight);
             }
         });
-        drop(waiter);
+        drop(waker);
     }
 }

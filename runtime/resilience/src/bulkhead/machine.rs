@@ -1,4 +1,4 @@
-//! The sans-I/O admission queue of a bulkhead. It has no wakers and no lock.
+//! The sans-I/O admission queue of a bulkhead. It has no lock, and neither calls nor drops a waker.
 //!
 //! The operations are [`WaitQueue::enter`], [`WaitQueue::leave`] and [`WaitQueue::give_back`].
 //! After either of the last two, call [`WaitQueue::poll_granted`] until it returns `None`, and wake
@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 use std::fmt;
+use std::task::Waker;
 
 use super::BulkheadConfig;
 
@@ -22,11 +23,19 @@ pub(super) struct WaitQueue {
     weight_left: u64,
     weight_max: Option<u64>,
     waiting_max: u32,
-    /// The waiting callers and their weights, in arrival order.
-    waiting: VecDeque<(Ticket, u64)>,
+    /// The places in the order of their tickets. A caller that leaves only empties its place, because
+    /// a removal would move the others. The first place is never empty, and at most half of them are.
+    places: VecDeque<(Ticket, Option<Waiter>)>,
+    waiting: u32,
     next_ticket: Ticket,
     refused: u64,
     gave_up: u64,
+}
+
+#[derive(Debug)]
+struct Waiter {
+    weight: u64,
+    waker: Waker,
 }
 
 /// A snapshot of the bulkhead for monitoring.
@@ -101,7 +110,8 @@ impl WaitQueue {
             weight_left: config.weight_max.unwrap_or(u64::MAX),
             weight_max: config.weight_max,
             waiting_max: config.waiting_max,
-            waiting: VecDeque::new(),
+            places: VecDeque::new(),
+            waiting: 0,
             next_ticket: 0,
             refused: 0,
             gave_up: 0,
@@ -133,41 +143,79 @@ impl WaitQueue {
     }
 
     pub(super) fn waiting(&self) -> u32 {
-        // Bounded by `waiting_max`.
-        self.waiting.len() as u32
+        self.waiting
     }
 
-    /// Admits, queues or rejects a call. If `may_wait` is false, the call is never queued.
-    pub(super) fn enter(&mut self, weight: u64, may_wait: bool) -> Result<Entry, Full> {
+    /// Admits a call if it need not wait, and otherwise changes nothing.
+    pub(super) fn take_if_free(&mut self, weight: u64) -> bool {
+        // A new call never overtakes the queue, even if its weight would fit.
+        let weight = self.counted(weight);
+        let is_free = self.waiting == 0 && self.has_room(weight);
+        if is_free {
+            self.take(weight);
+        }
+        is_free
+    }
+
+    /// Admits, queues or rejects a call. A queued call takes `waker`, and one without a waker is
+    /// never queued.
+    pub(super) fn enter(&mut self, weight: u64, waker: &mut Option<Waker>) -> Result<Entry, Full> {
+        if self.take_if_free(weight) {
+            return Ok(Entry::Granted);
+        }
+
         let weight = self.counted(weight);
         if let Some(weight_max) = self.weight_max.filter(|weight_max| weight > *weight_max) {
             self.refused += 1;
             return Err(Full::TooHeavy { weight, weight_max });
         }
-        // A new call never overtakes the queue, even if its weight would fit.
-        if self.waiting.is_empty() && self.has_room(weight) {
-            self.take(weight);
-            return Ok(Entry::Granted);
-        }
-        let waiting = self.waiting();
-        if !may_wait || waiting >= self.waiting_max {
+        let waiting = self.waiting;
+        let Some(waker) = waker.take_if(|_| waiting < self.waiting_max) else {
             self.refused += 1;
             return Err(Full::NoRoom { waiting });
-        }
+        };
+
         let ticket = self.next_ticket;
         self.next_ticket += 1;
-        self.waiting.push_back((ticket, weight));
+        self.places
+            .push_back((ticket, Some(Waiter { weight, waker })));
+        self.waiting += 1;
         Ok(Entry::Waiting(ticket))
     }
 
-    /// Removes a caller from the queue. Returns `false` if its ticket was already granted.
-    pub(super) fn leave(&mut self, ticket: Ticket) -> bool {
+    /// Returns the waker of a queued caller, or `None` if its ticket was granted.
+    pub(super) fn waker_of(&mut self, ticket: Ticket) -> Option<&mut Waker> {
+        Some(&mut self.place_of(ticket)?.as_mut()?.waker)
+    }
+
+    /// Removes a caller from the queue, and returns its waker. Returns `None` if its ticket was
+    /// already granted.
+    pub(super) fn leave(&mut self, ticket: Ticket) -> Option<Waker> {
         self.gave_up += 1;
-        // The queue is sorted by ticket.
+        let waiter = self.place_of(ticket)?.take()?;
+        self.note_empty_place();
+        Some(waiter.waker)
+    }
+
+    fn place_of(&mut self, ticket: Ticket) -> Option<&mut Option<Waiter>> {
+        // Most callers are polled only once their ticket was granted, which needs no search.
+        if ticket < self.places.front()?.0 {
+            return None;
+        }
         let position = self
-            .waiting
+            .places
             .binary_search_by_key(&ticket, |(ticket, _)| *ticket);
-        position.is_ok_and(|position| self.waiting.remove(position).is_some())
+        Some(&mut self.places[position.ok()?].1)
+    }
+
+    fn note_empty_place(&mut self) {
+        self.waiting -= 1;
+        while let Some((_, None)) = self.places.front() {
+            self.places.pop_front();
+        }
+        if self.places.len() > 2 * self.waiting as usize {
+            self.places.retain(|(_, waiter)| waiter.is_some());
+        }
     }
 
     /// Releases a permit of this weight.
@@ -176,15 +224,17 @@ impl WaitQueue {
         self.weight_left += self.counted(weight);
     }
 
-    /// Grants a permit to the first caller in the queue if it fits, and returns its ticket.
-    pub(super) fn poll_granted(&mut self) -> Option<Ticket> {
-        let &(ticket, weight) = self.waiting.front()?;
+    /// Grants a permit to the first caller in the queue if it fits, and returns its waker.
+    pub(super) fn poll_granted(&mut self) -> Option<Waker> {
+        let weight = self.places.front()?.1.as_ref()?.weight;
         if !self.has_room(weight) {
             return None;
         }
-        self.waiting.pop_front();
+
+        let (_, waiter) = self.places.pop_front()?;
+        self.note_empty_place();
         self.take(weight);
-        Some(ticket)
+        Some(waiter?.waker)
     }
 
     fn has_room(&self, weight: u64) -> bool {

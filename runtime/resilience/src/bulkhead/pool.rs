@@ -1,10 +1,9 @@
-//! The shared bulkhead: the queue behind a lock, and the wakers of waiting callers.
+//! The shared bulkhead: the queue behind a lock.
 //!
 //! Wakers are called after the lock is released. A ticket is always in exactly one state: queued,
 //! granted but not yet collected by its future, or gone. Dropping the future releases the ticket in
 //! either of the first two states.
 
-use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, Weak};
 use std::task::Waker;
@@ -14,33 +13,17 @@ use treewarden_base::sync::MutexExt;
 use super::BulkheadConfig;
 use super::acquire::Acquire;
 use super::config::check_permits;
-use super::machine::{Entry, Full, Occupancy, Ticket, WaitQueue};
+use super::machine::{Entry, Full, Occupancy, WaitQueue};
 use crate::bounds::ConfigError;
 use crate::status::{Describe, Watch, Watched};
 
 /// A pool of permits. Cheap to clone; clones share the pool. Built by [`BulkheadConfig::build`].
 #[derive(Clone)]
-pub struct Bulkhead(Arc<Mutex<Pool>>);
-
-#[derive(Debug)]
-pub(super) struct Pool {
-    pub(super) queue: WaitQueue,
-    /// The state of each ticket that is queued, or granted but not yet collected.
-    pub(super) waiters: HashMap<Ticket, Waiter>,
-}
-
-#[derive(Debug)]
-pub(super) enum Waiter {
-    Queued(Waker),
-    Granted,
-}
+pub struct Bulkhead(Arc<Mutex<WaitQueue>>);
 
 impl Bulkhead {
     pub(super) fn new(config: BulkheadConfig) -> Self {
-        Self(Arc::new(Mutex::new(Pool {
-            queue: WaitQueue::new(config),
-            waiters: HashMap::new(),
-        })))
+        Self(Arc::new(Mutex::new(WaitQueue::new(config))))
     }
 
     /// Changes the number of permits (1 to a million). After a decrease, current calls continue,
@@ -51,7 +34,7 @@ impl Bulkhead {
     /// Returns an error if the number is out of bounds. Nothing is changed then.
     pub fn set_permits(&self, permits: u32) -> Result<(), ConfigError> {
         check_permits(permits)?;
-        self.change(|pool| pool.queue.set_permits(permits));
+        self.change(|queue| queue.set_permits(permits));
         Ok(())
     }
 
@@ -74,35 +57,44 @@ impl Bulkhead {
     /// Returns the number of free permits. Queued callers may already be entitled to them.
     #[must_use]
     pub fn permits_left(&self) -> u32 {
-        self.0.locked().queue.permits_left()
+        self.0.locked().permits_left()
     }
 
     /// Returns the free weight, or `None` if weight is not counted.
     #[must_use]
     pub fn weight_left(&self) -> Option<u64> {
-        self.0.locked().queue.weight_left()
+        self.0.locked().weight_left()
     }
 
     /// Returns the number of callers in the queue.
     #[must_use]
     pub fn waiting(&self) -> u32 {
-        self.0.locked().queue.waiting()
+        self.0.locked().waiting()
     }
 
     pub(crate) fn occupancy(&self) -> Occupancy {
-        self.0.locked().queue.occupancy()
+        self.0.locked().occupancy()
     }
 
     /// Admits a call of this weight if there is capacity and no caller is queued. A pool without
     /// weights ignores `weight`.
     pub fn try_acquire(&self, weight: u64) -> Result<Permit, Full> {
-        let entry = self.0.locked().queue.enter(weight, false)?;
+        let entry = self.0.locked().enter(weight, &mut None)?;
         debug_assert_eq!(
             entry,
             Entry::Granted,
             "a caller that may not wait is admitted or rejected"
         );
         Ok(self.permit(weight))
+    }
+
+    /// Like [`try_acquire`](Self::try_acquire), but counts no refusal, because the caller goes on to
+    /// wait. A free permit then needs neither a timer nor the time.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn take_if_free(&self, weight: u64) -> Option<Permit> {
+        let is_taken = self.queue().take_if_free(weight);
+        is_taken.then(|| self.permit(weight))
     }
 
     /// Waits for a permit. The future joins the queue when it is first polled, and fails at that
@@ -114,7 +106,7 @@ impl Bulkhead {
         Acquire::new(self.clone(), weight)
     }
 
-    pub(super) fn pool(&self) -> std::sync::MutexGuard<'_, Pool> {
+    pub(super) fn queue(&self) -> std::sync::MutexGuard<'_, WaitQueue> {
         self.0.locked()
     }
 
@@ -126,25 +118,24 @@ impl Bulkhead {
     }
 
     /// Applies `change`, grants the permits that have become available, and wakes their callers.
-    pub(super) fn change(&self, change: impl FnOnce(&mut Pool)) {
-        let mut woken = Vec::new();
-        {
-            let mut pool = self.pool();
-            change(&mut pool);
-            while let Some(ticket) = pool.queue.poll_granted() {
-                // A caller joins the queue during a poll, so it always has a waker.
-                if let Some(Waiter::Queued(waker)) = pool.waiters.insert(ticket, Waiter::Granted) {
-                    woken.push(waker);
-                }
-            }
-        }
-        woken.into_iter().for_each(Waker::wake);
+    pub(super) fn change(&self, change: impl FnOnce(&mut WaitQueue)) {
+        let mut queue = self.queue();
+        change(&mut queue);
+
+        // Most changes admit at most one caller, which then needs no allocation.
+        let Some(first) = queue.poll_granted() else {
+            return;
+        };
+        let others = Vec::from_iter(std::iter::from_fn(|| queue.poll_granted()));
+        drop(queue);
+        first.wake();
+        others.into_iter().for_each(Waker::wake);
     }
 }
 
 /// A weak reference to a [`Bulkhead`].
 #[derive(Clone, Debug)]
-pub struct WeakBulkhead(Weak<Mutex<Pool>>);
+pub struct WeakBulkhead(Weak<Mutex<WaitQueue>>);
 
 impl WeakBulkhead {
     /// Returns the bulkhead if it still exists.
@@ -156,7 +147,7 @@ impl WeakBulkhead {
 
 impl fmt::Debug for Bulkhead {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Bulkhead").field(&self.pool().queue).finish()
+        f.debug_tuple("Bulkhead").field(&*self.queue()).finish()
     }
 }
 
@@ -177,7 +168,6 @@ pub struct Permit {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        self.bulkhead
-            .change(|pool| pool.queue.give_back(self.weight));
+        self.bulkhead.change(|queue| queue.give_back(self.weight));
     }
 }

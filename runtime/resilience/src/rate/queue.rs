@@ -15,7 +15,7 @@
 //! - A waker that may be the last reference to its task is never dropped here. [`WaitQueue::poll`]
 //!   and [`WaitQueue::leave`] return the old waker.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::task::Waker;
 
 /// Identifies a turn in the queue.
@@ -30,11 +30,11 @@ pub(super) struct WaitQueue {
     end_ns: u64,
     /// The full times of the leading turns that are due or fixed, as far as `early` has seen them.
     /// Searches skip these turns, of which there can be many.
-    known_ns: VecDeque<u64>,
+    known_ns: VecDeque<(Ticket, u64)>,
     /// The sum of the weights of the turns behind the known ones.
     weights_ns: u64,
-    /// The first turn is always a waiting one.
-    turns: VecDeque<Turn>,
+    /// The first turn is always a waiting one. Callers leave from any place.
+    turns: BTreeMap<Ticket, Turn>,
     next_ticket: Ticket,
     /// The newest turn whose time does not simply follow from the previous turn.
     last_apart: Option<Ticket>,
@@ -42,7 +42,6 @@ pub(super) struct WaitQueue {
 
 #[derive(Debug)]
 struct Turn {
-    ticket: Ticket,
     weight_ns: u64,
     /// The earliest time at which the permits count as taken. It is 0 unless there is a gap after
     /// the previous turn.
@@ -81,7 +80,7 @@ impl WaitQueue {
             end_ns: 0,
             known_ns: VecDeque::new(),
             weights_ns: 0,
-            turns: VecDeque::new(),
+            turns: BTreeMap::new(),
             next_ticket: 0,
             last_apart: None,
         }
@@ -89,7 +88,7 @@ impl WaitQueue {
 
     /// Returns the number of waiting callers.
     pub(super) fn waiting(&self) -> usize {
-        let waiting = self.turns.iter().filter(|turn| turn.timer.is_some());
+        let waiting = self.turns.values().filter(|turn| turn.timer.is_some());
         waiting.count()
     }
 
@@ -129,12 +128,12 @@ impl WaitQueue {
         if apart_ns > 0 {
             self.last_apart = Some(ticket);
         }
-        self.turns.push_back(Turn {
-            ticket,
+        let turn = Turn {
             weight_ns,
             apart_ns,
             timer,
-        });
+        };
+        self.turns.insert(ticket, turn);
         self.weights_ns += weight_ns;
         self.end_ns = full_ns;
         ticket
@@ -149,19 +148,18 @@ impl WaitQueue {
         waker: &mut Option<Waker>,
     ) -> Progress {
         // `early` has served a caller that polls long after its turn.
-        let Some(position) = self.position(ticket) else {
+        if !self.turns.contains_key(&ticket) {
             return Progress::Served;
-        };
+        }
 
         // Each turn's time follows from the one before it. Serving a turn changes no full time.
-        let known = self.known_ns.len().min(position);
-        let mut full_ns = self.full_behind_known(known);
-        for turn in self.turns.range_mut(known..) {
+        let (unknown, mut full_ns) = self.known_before(ticket);
+        for (&current, turn) in self.turns.range_mut(unknown..) {
             let before_ns = full_ns;
             full_ns = turn.full_behind(before_ns);
             let due_ns = full_ns.saturating_sub(self.burst_ns);
             let is_due = due_ns <= now_ns;
-            let is_polled_turn = turn.ticket == ticket;
+            let is_polled_turn = current == ticket;
             // A turn without a timer was served or reserved. It only adds to the full time.
             let Some(timer) = &mut turn.timer else {
                 continue;
@@ -192,7 +190,8 @@ impl WaitQueue {
             }
         }
 
-        let Some(timer) = &mut self.turns[position].timer else {
+        let turn = self.turns.get_mut(&ticket);
+        let Some(timer) = turn.and_then(|turn| turn.timer.as_mut()) else {
             return Progress::Served;
         };
         std::mem::swap(&mut timer.waker, waker);
@@ -204,33 +203,34 @@ impl WaitQueue {
     /// Removes a turn, and moves its waker into `waker`. Returns how much earlier the burst is now
     /// full, which the caller must subtract from the rate's word.
     pub(super) fn leave(&mut self, ticket: Ticket, now_ns: u64, waker: &mut Option<Waker>) -> u64 {
-        let Some(position) = self.position(ticket) else {
-            return 0;
+        let first = match self.turns.first_key_value() {
+            Some((&first, _)) if self.turns.contains_key(&ticket) => first,
+            _ => return 0,
         };
 
         // Unless the front of the queue is behind the clock, no permits have been lost.
-        let is_behind = self.full_behind(position.min(1), now_ns) < now_ns;
-        let lost_until_ns = is_behind.then(|| self.full_behind(position + 1, now_ns));
-        self.forget_from(position);
-        let Some(left) = self.turns.remove(position) else {
+        let is_behind = self.full_before(ticket.min(first + 1), now_ns) < now_ns;
+        let lost_until_ns = is_behind.then(|| self.full_before(ticket + 1, now_ns));
+        self.forget_from(ticket);
+        let Some(left) = self.turns.remove(&ticket) else {
             return 0;
         };
         self.weights_ns -= left.weight_ns;
 
         // A gap before the removed turn remains.
         let mut taken_ns = left.apart_ns;
-        if position < self.turns.len() {
-            self.keep_apart(position, std::mem::take(&mut taken_ns));
+        if let Some((&next, _)) = self.turns.range(ticket..).next() {
+            self.keep_apart(next, std::mem::take(&mut taken_ns));
         }
 
         // Permits that accrued while the burst was full are lost, and move no turn up. A turn
         // that is later anyway gets no gap, because each cancellation walks up to the last gap.
-        let mut behind = self.turns.range(position..);
+        let mut behind = self.turns.range(ticket..);
         if let Some(lost_until_ns) = lost_until_ns
-            && let Some(next) = behind.position(|turn| turn.timer.is_some())
-            && self.full_behind(position + next, lost_until_ns) < lost_until_ns
+            && let Some((&next, _)) = behind.find(|(_, turn)| turn.timer.is_some())
+            && self.full_before(next, lost_until_ns) < lost_until_ns
         {
-            self.keep_apart(position + next, lost_until_ns);
+            self.keep_apart(next, lost_until_ns);
         }
 
         *waker = left.timer.and_then(|timer| timer.waker);
@@ -243,35 +243,36 @@ impl WaitQueue {
         end_ns.saturating_sub(self.end_ns.max(taken_ns).max(now_ns))
     }
 
-    /// Forgets the full times from `position` on, because they are about to change.
-    fn forget_from(&mut self, position: usize) {
-        let known = self.known_ns.len();
-        for turn in self.turns.range(position.min(known)..known) {
-            self.weights_ns += turn.weight_ns;
+    /// Forgets the full times from `ticket` on, because they are about to change.
+    fn forget_from(&mut self, ticket: Ticket) {
+        while let Some((known, _)) = self.known_ns.pop_back_if(|(known, _)| *known >= ticket) {
+            self.weights_ns += self.turns[&known].weight_ns;
         }
-        self.known_ns.truncate(position);
     }
 
-    /// Returns the full time after the first `turns` turns, which must be known.
-    fn full_behind_known(&self, turns: usize) -> u64 {
-        let last = turns.checked_sub(1);
-        last.map_or(self.settled_ns, |last| self.known_ns[last])
+    /// Returns the ticket and the full time that follow the known turns before `end`.
+    fn known_before(&self, end: Ticket) -> (Ticket, u64) {
+        let known = self.known_ns.partition_point(|(known, _)| *known < end);
+        match known.checked_sub(1).map(|last| self.known_ns[last]) {
+            Some((last, full_ns)) => (last + 1, full_ns),
+            None => (0, self.settled_ns),
+        }
     }
 
-    /// Makes the permits of the turn at `position` count as taken no earlier than `apart_ns`.
-    fn keep_apart(&mut self, position: usize, apart_ns: u64) {
-        let turn = &mut self.turns[position];
-        if apart_ns > turn.apart_ns {
+    /// Makes the permits of a turn count as taken no earlier than `apart_ns`.
+    fn keep_apart(&mut self, ticket: Ticket, apart_ns: u64) {
+        if let Some(turn) = self.turns.get_mut(&ticket)
+            && apart_ns > turn.apart_ns
+        {
             turn.apart_ns = apart_ns;
-            self.last_apart = self.last_apart.max(Some(turn.ticket));
+            self.last_apart = self.last_apart.max(Some(ticket));
         }
     }
 
-    /// Returns the full time after the first `turns` turns, or `limit_ns` if that is earlier.
-    fn full_behind(&self, turns: usize, limit_ns: u64) -> u64 {
-        let known = self.known_ns.len().min(turns);
-        let mut full_ns = self.full_behind_known(known);
-        for turn in self.turns.range(known..turns) {
+    /// Returns the full time after the turns before `end`, or `limit_ns` if that is earlier.
+    fn full_before(&self, end: Ticket, limit_ns: u64) -> u64 {
+        let (unknown, mut full_ns) = self.known_before(end);
+        for (_, turn) in self.turns.range(unknown..end) {
             if full_ns >= limit_ns {
                 break;
             }
@@ -282,11 +283,10 @@ impl WaitQueue {
 
     /// Returns the full time after all turns. Those behind the last gap only add their weights.
     fn full_behind_all(&self) -> u64 {
-        let known = self.known_ns.len();
-        let mut full_ns = self.full_behind_known(known);
+        let (unknown, mut full_ns) = self.known_before(self.next_ticket);
         let mut rest_ns = self.weights_ns;
-        let turns = self.turns.range(known..);
-        for turn in turns.take_while(|turn| Some(turn.ticket) <= self.last_apart) {
+        let turns = self.turns.range(unknown..);
+        for (_, turn) in turns.take_while(|(ticket, _)| Some(**ticket) <= self.last_apart) {
             full_ns = turn.full_behind(full_ns);
             rest_ns -= turn.weight_ns;
         }
@@ -297,9 +297,8 @@ impl WaitQueue {
     /// change. It also serves the waiters whose full time has passed.
     pub(super) fn early(&mut self, now_ns: u64) -> Vec<Waker> {
         let mut early = Vec::new();
-        let known = self.known_ns.len();
-        let mut full_ns = self.full_behind_known(known);
-        for turn in self.turns.range_mut(known..) {
+        let (unknown, mut full_ns) = self.known_before(self.next_ticket);
+        for (&ticket, turn) in self.turns.range_mut(unknown..) {
             full_ns = turn.full_behind(full_ns);
             let due_ns = full_ns.saturating_sub(self.burst_ns);
             if let Some(timer) = &mut turn.timer {
@@ -314,16 +313,15 @@ impl WaitQueue {
                 }
             }
 
-            self.known_ns.push_back(full_ns);
+            self.known_ns.push_back((ticket, full_ns));
             self.weights_ns -= turn.weight_ns;
         }
 
-        while self
-            .known_ns
-            .front()
-            .is_some_and(|&full_ns| full_ns < now_ns)
+        while let Some(&(_, full_ns)) = self.known_ns.front()
+            && full_ns < now_ns
         {
-            early.extend(self.turns[0].timer.take().and_then(|timer| timer.waker));
+            let first = self.turns.values_mut().next();
+            early.extend(first.and_then(|first| first.timer.take()?.waker));
             self.settle();
         }
         early
@@ -331,24 +329,23 @@ impl WaitQueue {
 
     /// Takes the wakers of all waiting callers, to wake them after a rate change.
     pub(super) fn wakers(&mut self) -> Vec<Waker> {
-        let timers = self.turns.iter_mut().filter_map(|turn| turn.timer.as_mut());
+        let timers = self
+            .turns
+            .values_mut()
+            .filter_map(|turn| turn.timer.as_mut());
         timers.filter_map(|timer| timer.waker.take()).collect()
     }
 
     /// Removes the turns with a fixed time from the front of the queue.
     fn settle(&mut self) {
-        while let Some(first) = self.turns.front().filter(|turn| turn.timer.is_none()) {
+        while let Some(first) = self.turns.first_entry()
+            && first.get().timer.is_none()
+        {
+            let first = first.remove();
             self.settled_ns = first.full_behind(self.settled_ns);
             if self.known_ns.pop_front().is_none() {
                 self.weights_ns -= first.weight_ns;
             }
-            self.turns.pop_front();
         }
-    }
-
-    fn position(&self, ticket: Ticket) -> Option<usize> {
-        // The queue is sorted by ticket.
-        let position = self.turns.binary_search_by_key(&ticket, |turn| turn.ticket);
-        position.ok()
     }
 }
