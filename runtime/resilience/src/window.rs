@@ -14,7 +14,9 @@ pub(crate) struct Window<const FIELDS: usize> {
     buckets: [[u64; FIELDS]; BUCKETS],
     newest: usize,
     /// `None` until the first count.
-    newest_began: Option<Instant>,
+    newest_ends: Option<Instant>,
+    /// The sums of the other buckets.
+    older: [u64; FIELDS],
 }
 
 impl<const FIELDS: usize> Window<FIELDS> {
@@ -24,11 +26,13 @@ impl<const FIELDS: usize> Window<FIELDS> {
             bucket: (length / BUCKETS as u32).max(Duration::from_nanos(1)),
             buckets: [[0; FIELDS]; BUCKETS],
             newest: 0,
-            newest_began: None,
+            newest_ends: None,
+            older: [0; FIELDS],
         }
     }
 
     /// Adds `amount` to one counter at `now`.
+    #[inline]
     pub(crate) fn add(&mut self, field: usize, amount: u64, now: Instant) {
         self.advance(now);
         let count = &mut self.buckets[self.newest][field];
@@ -37,48 +41,59 @@ impl<const FIELDS: usize> Window<FIELDS> {
 
     /// Subtracts 1 that was added at `counted`, unless that count has already expired.
     pub(crate) fn take_back(&mut self, field: usize, counted: Instant) {
-        let Some(began) = self.newest_began else {
+        let Some(ends) = self.newest_ends else {
             return;
         };
-        let before_newest = began.saturating_duration_since(counted);
+        let before_newest = (ends - self.bucket).saturating_duration_since(counted);
         let steps = before_newest.as_nanos().div_ceil(self.bucket.as_nanos());
         if steps < BUCKETS as u128 {
             let index = (self.newest + BUCKETS - steps as usize) % BUCKETS;
             let count = &mut self.buckets[index][field];
             *count = count.saturating_sub(1);
+            self.sum_older();
         }
     }
 
     /// Returns the sum of each counter over the window that ends at `now`.
+    #[inline]
     pub(crate) fn sums(&mut self, now: Instant) -> [u64; FIELDS] {
         self.advance(now);
-        let mut sums = [0u64; FIELDS];
-        for bucket in &self.buckets {
-            for (sum, count) in sums.iter_mut().zip(bucket) {
-                *sum = sum.saturating_add(*count);
-            }
-        }
-        sums
+        let newest = &self.buckets[self.newest];
+        std::array::from_fn(|field| self.older[field].saturating_add(newest[field]))
     }
 
     /// Clears the buckets that have expired at `now`. A `now` in the past changes nothing.
+    #[inline]
     fn advance(&mut self, now: Instant) {
-        let Some(began) = self.newest_began else {
-            self.newest_began = Some(now);
-            return;
-        };
-        let elapsed = now.saturating_duration_since(began);
-        if elapsed < self.bucket {
-            return;
+        match self.newest_ends {
+            Some(ends) if now < ends => {}
+            Some(ends) => self.begin_bucket(now - ends, now),
+            None => self.newest_ends = Some(now + self.bucket),
         }
-        let steps = elapsed.as_nanos() / self.bucket.as_nanos();
+    }
+
+    /// Begins the bucket that contains `now`, which is `overdue` after the end of the newest one.
+    #[cold]
+    fn begin_bucket(&mut self, overdue: Duration, now: Instant) {
+        let steps = 1 + overdue.as_nanos() / self.bucket.as_nanos();
         for _ in 0..steps.min(BUCKETS as u128) {
             self.newest = (self.newest + 1) % BUCKETS;
             self.buckets[self.newest] = [0; FIELDS];
         }
-        let into_newest_ns = elapsed.as_nanos() % self.bucket.as_nanos();
-        let into_newest = Duration::from_nanos(u64::try_from(into_newest_ns).unwrap_or(0));
-        self.newest_began = Some(began + elapsed.saturating_sub(into_newest));
+        self.sum_older();
+
+        let into_newest = Duration::from_nanos_u128(overdue.as_nanos() % self.bucket.as_nanos());
+        self.newest_ends = Some(now + self.bucket.saturating_sub(into_newest));
+    }
+
+    fn sum_older(&mut self) {
+        self.older = [0; FIELDS];
+        for age in 1..BUCKETS {
+            let bucket = &self.buckets[(self.newest + age) % BUCKETS];
+            for (sum, count) in self.older.iter_mut().zip(bucket) {
+                *sum = sum.saturating_add(*count);
+            }
+        }
     }
 }
 

@@ -4,10 +4,14 @@
 //! Nothing here is generic, so a program compiles it once. [`Call`] is given the time, and only
 //! [`Call::admit`] waits.
 
+use std::pin::{Pin, pin};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use tokio::time::Sleep;
+
 use super::monitoring::{Counters, count};
+use super::timer::before;
 use super::{NoAnswer, Reason};
 use crate::breaker::{self, Breaker, Outcome};
 use crate::bulkhead::{self, Bulkhead};
@@ -22,8 +26,7 @@ pub(super) struct Policies {
     /// The name in the log. The breaker's listener shares it.
     pub(super) name: Arc<OnceLock<Arc<str>>>,
     pub(super) timeout: Duration,
-    /// `None` if there is neither a bulkhead nor a rate limit.
-    pub(super) queue_timeout: Option<Duration>,
+    pub(super) queue_timeout: Duration,
     pub(super) retry: Retry,
     pub(super) breaker: Arc<Breaker>,
     pub(super) throttle: Arc<Throttle>,
@@ -35,7 +38,7 @@ pub(super) struct Policies {
 /// A call, from its first attempt to its last.
 pub(super) struct Call<'a> {
     policies: &'a Policies,
-    operation: Operation,
+    operation: Operation<&'a Retry>,
     /// How the last attempt ended.
     last: Option<Failure>,
 }
@@ -89,9 +92,10 @@ pub(super) fn now() -> Instant {
 
 impl<'a> Call<'a> {
     /// Starts a call for the request that is being polled.
+    #[inline]
     pub(super) fn begin(policies: &'a Policies, idempotency: Idempotency, now: Instant) -> Self {
         count(&policies.counters.calls);
-        let operation = policies.retry.begin(idempotency, now);
+        let operation = Operation::begin(&policies.retry, idempotency, now);
         Self {
             policies,
             operation: match treewarden_base::deadline::current() {
@@ -102,12 +106,14 @@ impl<'a> Call<'a> {
         }
     }
 
-    /// Passes the next attempt through all policies.
-    pub(super) async fn admit(&mut self) -> Result<Admitted<'a>, Failure> {
+    /// Passes the next attempt, which has arrived just now, through all policies.
+    pub(super) async fn admit(
+        &mut self,
+        arrived: Instant,
+        timer: Pin<&mut Sleep>,
+    ) -> Result<Admitted<'a>, Failure> {
         let policies = self.policies;
-        let arrived = now();
-        let time_left = self.operation.time_left(arrived);
-        if time_left.is_zero() {
+        if self.operation.is_over(arrived) {
             return Err(Reason::DeadlineOver.into());
         }
 
@@ -117,15 +123,24 @@ impl<'a> Call<'a> {
             return Err(Reason::Throttled.into());
         }
 
-        let mut place = None;
+        let bulkhead = policies.bulkhead.as_ref();
+        let mut place = bulkhead.and_then(|bulkhead| bulkhead.take_if_free(0));
+        let is_free = place.is_some() == bulkhead.is_some()
+            && policies
+                .rate
+                .as_ref()
+                .is_none_or(|rate| rate.take_if_free(arrived));
+
         let mut began = arrived;
-        if let Some(queue_timeout) = policies.queue_timeout {
+        if !is_free {
             // The breaker can open during the wait, and the wait must not count as a slow call. So
             // the breaker is asked again afterwards.
             drop(permit);
             // In an overload the queues are always full. If attempts could wait until their
             // deadline, every one of them would start too late to be answered.
-            place = policies.queue(queue_timeout.min(time_left / 2)).await?;
+            let time_left = self.operation.time_left(arrived);
+            let until = arrived + policies.queue_timeout.min(time_left / 2);
+            place = policies.queue(place, arrived, until, timer).await?;
             began = now();
             permit = policies.breaker.try_acquire(began)?;
         }
@@ -239,15 +254,22 @@ impl<'a> Call<'a> {
 }
 
 impl Policies {
-    /// Waits for the bulkhead and the rate limit, for `wait_max` in all.
-    async fn queue(&self, wait_max: Duration) -> Result<Option<bulkhead::Permit>, Failure> {
-        let until = now() + wait_max;
-        let place = match &self.bulkhead {
-            Some(bulkhead) if wait_max.is_zero() => Some(bulkhead.try_acquire(0)),
-            Some(bulkhead) => Some(bulkhead.acquire_within(0, wait_max).await),
-            None => None,
-        };
-        let place = place.transpose().map_err(|_| Reason::BulkheadFull)?;
+    /// Waits for the bulkhead, unless the attempt has its `place` already, and for the rate limit.
+    async fn queue(
+        &self,
+        mut place: Option<bulkhead::Permit>,
+        arrived: Instant,
+        until: Instant,
+        timer: Pin<&mut Sleep>,
+    ) -> Result<Option<bulkhead::Permit>, Failure> {
+        if let (None, Some(bulkhead)) = (&place, &self.bulkhead) {
+            let acquired = if until == arrived {
+                Some(bulkhead.try_acquire(0))
+            } else {
+                before(timer, until, pin!(bulkhead.acquire(0))).await
+            };
+            place = Some(acquired.and_then(Result::ok).ok_or(Reason::BulkheadFull)?);
+        }
 
         // The rate limit is second. Otherwise attempts that it has spaced out could wait for the
         // bulkhead, and then all start at once.

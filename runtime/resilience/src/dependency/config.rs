@@ -128,7 +128,7 @@ impl DependencyConfig {
         };
         let retry = retry.for_attempts_of(attempt_time).build()?;
         let timeout = self.answer_time_max.min(retry.attempt_time_max());
-        let queue_timeout = has_queues.then(|| self.queue_timeout.unwrap_or(timeout));
+        let queue_timeout = self.queue_timeout.unwrap_or(timeout);
 
         let name = Arc::new(self.name.map_or_else(OnceLock::new, OnceLock::from));
         let logged_name = name.clone();

@@ -76,6 +76,7 @@ mod monitoring;
 mod shell;
 #[cfg(test)]
 mod tests;
+mod timer;
 
 pub use config::DependencyConfig;
 pub use error::{NoAnswer, Reason};

@@ -1,11 +1,13 @@
 //! The async driver that makes the attempts of a call, and sleeps between them.
 
+use std::pin::pin;
 use std::sync::Arc;
 
-use tokio::time::{sleep_until, timeout_at};
+use tokio::time::sleep_until;
 
 use super::NoAnswer;
 use super::call::{Call, Policies, now};
+use super::timer::before;
 use crate::breaker::Breaker;
 use crate::bulkhead::Bulkhead;
 use crate::rate::Rate;
@@ -38,24 +40,29 @@ impl Dependency {
     where
         F: IntoFuture<Output = Result<T, E>>,
     {
-        let mut call = Call::begin(&self.0, idempotency, now());
+        let mut arrived = now();
+        let mut call = Call::begin(&self.0, idempotency, arrived);
+        let mut timer = pin!(sleep_until(arrived.into()));
         let mut last_error = None;
         loop {
-            let admitted = match call.admit().await {
+            let admitted = match call.admit(arrived, timer.as_mut()).await {
                 Ok(admitted) => admitted,
                 Err(failure) => return Err(call.reject(failure).with_error(last_error)),
             };
 
             // The error can hold a resource, such as the connection of a response.
             drop(last_error);
-            let response = attempt(admitted.attempt).into_future();
-            last_error = match timeout_at(admitted.until.into(), response).await {
-                Ok(Ok(answer)) => {
+            let ended = {
+                let response = pin!(attempt(admitted.attempt).into_future());
+                before(timer.as_mut(), admitted.until, response).await
+            };
+            last_error = match ended {
+                Some(Ok(answer)) => {
                     call.succeed(admitted, now());
                     return Ok(answer);
                 }
-                Ok(Err(error)) => Some(error),
-                Err(_elapsed) => None,
+                Some(Err(error)) => Some(error),
+                None => None,
             };
 
             let failed = call.fail(admitted, last_error.as_ref().map(&classify), now());
@@ -63,6 +70,7 @@ impl Dependency {
                 Some(at) => sleep_until(at.into()).await,
                 None => return Err(call.give_up().with_error(last_error)),
             }
+            arrived = now();
         }
     }
 
@@ -80,20 +88,25 @@ impl Dependency {
     where
         F: IntoFuture<Output = Result<T, E>>,
     {
-        let mut call = Call::begin(&self.0, Idempotency::No, now());
-        let admitted = match call.admit().await {
+        let arrived = now();
+        let mut call = Call::begin(&self.0, Idempotency::No, arrived);
+        let mut timer = pin!(sleep_until(arrived.into()));
+        let admitted = match call.admit(arrived, timer.as_mut()).await {
             Ok(admitted) => admitted,
             Err(failure) => return Err(call.reject(failure).with_error(None)),
         };
 
-        let response = attempt(admitted.attempt).into_future();
-        let error = match timeout_at(admitted.until.into(), response).await {
-            Ok(Ok(answer)) => {
+        let ended = {
+            let response = pin!(attempt(admitted.attempt).into_future());
+            before(timer, admitted.until, response).await
+        };
+        let error = match ended {
+            Some(Ok(answer)) => {
                 call.succeed(admitted, now());
                 return Ok(answer);
             }
-            Ok(Err(error)) => Some(error),
-            Err(_elapsed) => None,
+            Some(Err(error)) => Some(error),
+            None => None,
         };
 
         call.fail(admitted, error.as_ref().map(classify), now());

@@ -128,6 +128,12 @@ impl Rate {
         }
     }
 
+    /// Takes one permit if it is available now. A caller that gets none is not counted as refused.
+    #[cfg(feature = "tokio")]
+    pub(crate) fn take_if_free(&self, now: Instant) -> bool {
+        self.take(1, Duration::ZERO, now).is_ok()
+    }
+
     /// Takes permits, or queues the caller if they become available within `wait_max`.
     #[cfg(feature = "tokio")]
     pub(super) fn enter(

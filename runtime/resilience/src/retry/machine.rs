@@ -4,6 +4,7 @@
 //! [`Operation::fail`], which decides whether to wait and retry or to give up. After a success or a
 //! cancellation, drop the operation.
 
+use std::borrow::Borrow;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -66,25 +67,19 @@ impl Retry {
     /// the shared budget of an outer layer.
     #[must_use]
     pub fn begin(&self, idempotency: Idempotency, now: Instant) -> Operation {
-        Operation {
-            idempotency,
-            deadline: now + self.deadline,
-            attempts: Attempts::NONE,
-            delays: self.backoff.delays(),
-            paid: None,
-            retry: self.clone(),
-        }
+        Operation::begin(self.clone(), idempotency, now)
     }
 }
 
-/// One operation and its attempts.
+/// One operation and its attempts. `R` is its policy, or a reference to that policy.
 #[derive(Clone, Debug)]
-pub struct Operation {
-    retry: Retry,
+pub struct Operation<R = Retry> {
+    retry: R,
     idempotency: Idempotency,
     deadline: Instant,
     attempts: Attempts,
-    delays: Delays,
+    /// `None` until the first failure.
+    delays: Option<Delays>,
     /// The budget token for the next attempt, until that attempt starts.
     paid: Option<Paid>,
 }
@@ -145,7 +140,19 @@ pub enum Decision {
     GiveUp(GiveUp),
 }
 
-impl Operation {
+impl<R: Borrow<Retry>> Operation<R> {
+    #[inline]
+    pub(crate) fn begin(retry: R, idempotency: Idempotency, now: Instant) -> Self {
+        Self {
+            idempotency,
+            deadline: now + retry.borrow().deadline,
+            attempts: Attempts::NONE,
+            delays: None,
+            paid: None,
+            retry,
+        }
+    }
+
     /// Brings the deadline forward to that of the caller. A later one changes nothing.
     #[must_use]
     pub fn not_after(mut self, deadline: Instant) -> Self {
@@ -170,6 +177,11 @@ impl Operation {
         self.attempts.fail(class.effect());
     }
 
+    /// Returns whether the deadline has passed at `now`.
+    pub(crate) fn is_over(&self, now: Instant) -> bool {
+        now >= self.deadline
+    }
+
     /// Returns the time from `now` until the deadline.
     pub(crate) fn time_left(&self, now: Instant) -> Duration {
         self.deadline.saturating_duration_since(now)
@@ -178,21 +190,21 @@ impl Operation {
     /// Starts the next attempt at `now`. After the deadline, it returns an error and changes
     /// nothing.
     pub fn next_attempt(&mut self, now: Instant) -> Result<Attempt, GiveUp> {
-        let until_deadline = self.time_left(now);
-        if until_deadline.is_zero() {
+        if self.is_over(now) {
             return Err(GiveUp::Deadline);
         }
+        let retry = self.retry.borrow();
         let number = self.attempts.start();
-        match (self.paid.take(), &self.retry.budget) {
+        match (self.paid.take(), &retry.budget) {
             (Some(paid), _) => paid.spend(),
             (None, Some((budget, Earns::Yes))) if number == 1 => budget.deposit(now),
             (None, _) => {}
         }
-        let time_out = self.retry.attempt_timeout.unwrap_or(Duration::MAX);
+        let time_out = retry.attempt_timeout.unwrap_or(Duration::MAX);
         Ok(Attempt {
             number,
             key: self.idempotency.key(),
-            time_left: until_deadline.min(time_out),
+            time_left: self.time_left(now).min(time_out),
         })
     }
 
@@ -215,15 +227,17 @@ impl Operation {
             Class::MaybeHandled | Class::NotHandled => {}
         }
 
-        if self.attempts.count() >= self.retry.attempts_max {
+        let retry = self.retry.borrow();
+        if self.attempts.count() >= retry.attempts_max {
             return Decision::GiveUp(GiveUp::AttemptsExhausted);
         }
 
         // The backoff is added to the delay that the receiver has requested, so that callers that
         // got the same delay do not all retry at the same time.
         let requested_wait = retry_after.unwrap_or(Duration::ZERO);
-        let wait = requested_wait.saturating_add(self.delays.next(random));
-        if self.retry.wait_max.is_some_and(|wait_max| wait > wait_max) {
+        let delays = self.delays.get_or_insert_with(|| retry.backoff.delays());
+        let wait = requested_wait.saturating_add(delays.next(random));
+        if retry.wait_max.is_some_and(|wait_max| wait > wait_max) {
             return Decision::GiveUp(GiveUp::WaitTooLong);
         }
         // An instant that overflows is past the deadline.
@@ -231,7 +245,7 @@ impl Operation {
             return Decision::GiveUp(GiveUp::Deadline);
         };
 
-        if let Some((budget, _)) = &self.retry.budget {
+        if let Some((budget, _)) = &retry.budget {
             if budget.withdraw(now).is_err() {
                 return Decision::GiveUp(GiveUp::BudgetExhausted);
             }

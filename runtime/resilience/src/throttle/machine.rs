@@ -127,7 +127,8 @@ impl Throttle {
     }
 
     fn probability(&self, [requests, accepted]: [u64; 2]) -> f64 {
-        if requests < self.config.requests_min {
+        // `k` is at least 1.
+        if requests <= accepted || requests < self.config.requests_min {
             return 0.0;
         }
         let excess = requests as f64 - self.k() * accepted as f64;
