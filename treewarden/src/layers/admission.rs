@@ -7,7 +7,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use http::request::Parts;
-use http::{HeaderMap, Request, Response, StatusCode};
+use http::{Extensions, HeaderMap, Request, Response, StatusCode};
 use tokio::time::Instant;
 use tower_layer::Layer;
 use tower_service::Service;
@@ -63,7 +63,7 @@ pub enum Gate {
     Limiter(Limiter),
 }
 
-type GateOf = dyn Fn(&Parts) -> Gate + Send + Sync;
+type GateOf = dyn Fn(&Parts, Instant) -> Gate + Send + Sync;
 
 #[derive(Clone)]
 enum Step {
@@ -73,18 +73,45 @@ enum Step {
 
 /// The permits of an admitted request.
 struct Permits<'a> {
-    began: Instant,
+    /// The first reading of the clock. A request that finds its bulkheads free needs none.
+    began: Option<Instant>,
+    /// The latest reading, unless the request has waited since.
+    now: Option<Instant>,
     deadline: Option<Instant>,
     /// Whether the client has chosen the deadline.
     is_callers_deadline: bool,
     slowest: &'a Mutex<Slowest>,
     criticality: Criticality,
-    bulkheads: Vec<bulkhead::Permit>,
-    limiters: Vec<InFlight>,
+    bulkheads: Held<bulkhead::Permit>,
+    limiters: Held<InFlight>,
 }
 
-fn now() -> std::time::Instant {
-    Instant::now().into_std()
+/// The permits of one type. Most requests have at most one, which needs no allocation.
+struct Held<T> {
+    first: Option<T>,
+    others: Vec<T>,
+}
+
+impl<T> Held<T> {
+    const NONE: Self = Self {
+        first: None,
+        others: Vec::new(),
+    };
+
+    fn push(&mut self, permit: T) {
+        match self.first {
+            None => self.first = Some(permit),
+            Some(_) => self.others.push(permit),
+        }
+    }
+
+    fn is_empty(&self) -> bool {
+        self.first.is_none()
+    }
+
+    fn drain(&mut self) -> impl Iterator<Item = T> {
+        self.first.take().into_iter().chain(self.others.drain(..))
+    }
 }
 
 impl AdmissionLayer {
@@ -115,7 +142,9 @@ impl AdmissionLayer {
         P: Policy,
         Arc<P>: Into<Gate>,
     {
-        let gate_of = move |request: &Parts| policies.get(&key_of(request), now()).into();
+        let gate_of = move |request: &Parts, now: Instant| {
+            policies.get(&key_of(request), now.into_std()).into()
+        };
         self.with(Step::PerKey(Arc::new(gate_of)))
     }
 
@@ -123,51 +152,57 @@ impl AdmissionLayer {
         let steps = self.steps.iter().cloned().chain([step]).collect();
         Self { steps, ..self }
     }
+}
 
-    async fn admit(&self, request: &Parts) -> Result<Permits<'_>, Rejection> {
+impl<'a> Permits<'a> {
+    fn new(layer: &'a AdmissionLayer, extensions: &Extensions) -> Self {
         let context = MessageContext::inherited().unwrap_or_default();
-        let callers_deadline = request.extensions.get::<CallersDeadline>();
-        let mut permits = Permits {
-            began: Instant::now(),
+        let callers_deadline = extensions.get::<CallersDeadline>();
+        Self {
+            began: None,
+            now: None,
             deadline: context.deadline(),
             is_callers_deadline: callers_deadline
                 .is_some_and(|at| context.deadline() == Some(at.0)),
-            slowest: &self.slowest,
+            slowest: &layer.slowest,
             criticality: context.criticality(),
-            bulkheads: Vec::new(),
-            limiters: Vec::new(),
-        };
-
-        for step in self.steps.iter() {
-            match step {
-                Step::Shared(gate) => permits.acquire(gate).await?,
-                Step::PerKey(gate_of) => {
-                    let acquired = permits.acquire(&gate_of(request)).await;
-                    // The client has used up its own share, and the server may well be idle.
-                    acquired.map_err(|rejection| Rejection {
-                        refusal: Refusal::OverLimit,
-                        ..rejection
-                    })?;
-                }
-            }
+            bulkheads: Held::NONE,
+            limiters: Held::NONE,
         }
-        Ok(permits)
     }
-}
 
-impl Permits<'_> {
+    fn now(&mut self) -> Instant {
+        let now = *self.now.get_or_insert_with(Instant::now);
+        self.began.get_or_insert(now);
+        now
+    }
+
+    /// Returns the time from the start of the admission to `end`.
+    fn time_until(&self, end: Instant) -> Duration {
+        end.saturating_duration_since(self.began.unwrap_or(end))
+    }
+
     async fn acquire(&mut self, gate: &Gate) -> Result<(), Rejection> {
         match gate {
-            Gate::Rate(rate) => rate.try_acquire(1, now())?,
+            Gate::Rate(rate) => rate.try_acquire(1, self.now().into_std())?,
             Gate::Bulkhead(bulkhead) => {
+                if let Some(permit) = bulkhead.take_if_free(0) {
+                    self.bulkheads.push(permit);
+                    return Ok(());
+                }
+
                 // In an overload the queue is always full. If requests could wait until their
                 // deadline, every one of them would start too late.
-                let wait_max = match self.deadline {
-                    Some(deadline) => deadline.saturating_duration_since(Instant::now()) / 2,
-                    None => Duration::MAX,
+                let now = self.now();
+                let permit = match self.deadline {
+                    Some(deadline) => {
+                        let until = now + deadline.saturating_duration_since(now) / 2;
+                        bulkhead.acquire_before(0, until).await
+                    }
+                    None => bulkhead.acquire(0).await,
                 };
-                let permit = bulkhead.acquire_within(0, wait_max).await?;
-                self.bulkheads.push(permit);
+                self.bulkheads.push(permit?);
+                self.now = None;
             }
             Gate::Limiter(limiter) => {
                 let share = match self.criticality {
@@ -175,15 +210,15 @@ impl Permits<'_> {
                     Criticality::Default => 0.9,
                     Criticality::Critical => 1.0,
                 };
-                let permit = limiter.try_acquire_within(share, now())?;
+                let permit = limiter.try_acquire_within(share, self.now().into_std())?;
                 self.limiters.push(permit);
             }
         }
         Ok(())
     }
 
-    /// Releases the permits, and shows the response to the limiters.
-    fn release(mut self, status: StatusCode, headers: &HeaderMap) {
+    /// Shows the response to the limiters, and releases their permits.
+    fn release(&mut self, status: StatusCode, headers: &HeaderMap) {
         if self.limiters.is_empty() {
             return;
         }
@@ -197,12 +232,12 @@ impl Permits<'_> {
             (..400, None | Some(b"0")) => {
                 // In an overload, late successes would make every client look impatient.
                 if !self.is_late(now) {
-                    self.slowest.locked().record(now - self.began, now);
+                    self.slowest.locked().record(self.time_until(now), now);
                 }
                 self.report(InFlight::success, now);
             }
             // A quick error says nothing about the latency.
-            _ => self.limiters.clear(),
+            _ => self.limiters = Held::NONE,
         }
     }
 
@@ -213,18 +248,18 @@ impl Permits<'_> {
     /// Reports a timeout as overload, unless the client has allowed too little time.
     fn time_out(&mut self, now: Instant) {
         let is_impatient = self.is_callers_deadline
-            && self.deadline.is_some_and(|deadline| {
-                deadline.saturating_duration_since(self.began) < self.slowest.locked().get(now)
-            });
+            && self
+                .deadline
+                .is_some_and(|deadline| self.time_until(deadline) < self.slowest.locked().get(now));
         if is_impatient {
-            self.limiters.clear();
+            self.limiters = Held::NONE;
         } else {
             self.report(InFlight::overloaded, now);
         }
     }
 
     fn report(&mut self, outcome: fn(InFlight, std::time::Instant), now: Instant) {
-        for permit in self.limiters.drain(..) {
+        for permit in self.limiters.drain() {
             outcome(permit, now.into_std());
         }
     }
@@ -232,10 +267,14 @@ impl Permits<'_> {
 
 impl Drop for Permits<'_> {
     fn drop(&mut self) {
+        if self.limiters.is_empty() {
+            return;
+        }
+
         // An outer layer cancels a late request, or converts its error, so its 504 never passes
         // through this layer.
         let now = Instant::now();
-        if !self.limiters.is_empty() && self.is_late(now) {
+        if self.is_late(now) {
             self.time_out(now);
         }
     }
@@ -277,7 +316,7 @@ impl<S> Layer<S> for AdmissionLayer {
     fn layer(&self, inner: S) -> AdmissionService<S> {
         AdmissionService {
             inner,
-            layer: self.clone(),
+            layer: Arc::new(self.clone()),
         }
     }
 }
@@ -286,7 +325,7 @@ impl<S> Layer<S> for AdmissionLayer {
 #[derive(Clone, Debug)]
 pub struct AdmissionService<S> {
     inner: S,
-    layer: AdmissionLayer,
+    layer: Arc<AdmissionLayer>,
 }
 
 impl<S, B, R> Service<Request<B>> for AdmissionService<S>
@@ -304,19 +343,35 @@ where
         self.inner.poll_ready(cx)
     }
 
-    fn call(&mut self, request: Request<B>) -> Self::Future {
+    fn call(&mut self, mut request: Request<B>) -> Self::Future {
         // The request takes the instance that is ready, because a clone need not be.
         let clone = self.inner.clone();
         let mut inner = std::mem::replace(&mut self.inner, clone);
         let layer = self.layer.clone();
 
         Box::pin(async move {
-            let (head, body) = request.into_parts();
-            let permits = match layer.admit(&head).await {
-                Ok(permits) => permits,
-                Err(rejection) => return Ok(rejection.respond(is_grpc(&head.headers))),
-            };
-            let response = inner.call(Request::from_parts(head, body)).await?;
+            let mut permits = Permits::new(&layer, request.extensions());
+            for step in layer.steps.iter() {
+                let acquired = match step {
+                    Step::Shared(gate) => permits.acquire(gate).await,
+                    Step::PerKey(gate_of) => {
+                        let (head, body) = request.into_parts();
+                        let gate = gate_of(&head, permits.now());
+                        request = Request::from_parts(head, body);
+
+                        // The client has used up its own share, and the server may well be idle.
+                        permits.acquire(&gate).await.map_err(|rejection| Rejection {
+                            refusal: Refusal::OverLimit,
+                            ..rejection
+                        })
+                    }
+                };
+                if let Err(rejection) = acquired {
+                    return Ok(rejection.respond(is_grpc(request.headers())));
+                }
+            }
+
+            let response = inner.call(request).await?;
             permits.release(response.status(), response.headers());
             Ok(response)
         })

@@ -171,7 +171,7 @@ pub(crate) fn inherit_nothing() {
 }
 
 /// Replaces the context that asks inherit, and returns the previous one.
-#[cold]
+#[inline]
 pub(crate) fn replace_inherited(
     context: Option<Arc<MessageContext>>,
 ) -> Option<Arc<MessageContext>> {

@@ -13,36 +13,97 @@ use tokio::time::Instant;
 
 use crate::{Criticality, MessageContext};
 
-const GRPC_TIMEOUT: HeaderName = HeaderName::from_static("grpc-timeout");
-/// The timeout headers of the Connect protocol and of Envoy.
-const TIMEOUTS_MS: [&str; 2] = ["connect-timeout-ms", "x-envoy-expected-rq-timeout-ms"];
-const PRIORITY: HeaderName = HeaderName::from_static("priority");
-const TRACE_PARENT: HeaderName = HeaderName::from_static("traceparent");
-const TRACE_STATE: HeaderName = HeaderName::from_static("tracestate");
+const GRPC_TIMEOUT: &str = "grpc-timeout";
+const CONNECT_TIMEOUT: &str = "connect-timeout-ms";
+const ENVOY_TIMEOUT: &str = "x-envoy-expected-rq-timeout-ms";
+const PRIORITY: &str = "priority";
+const TRACE_PARENT: &str = "traceparent";
+const TRACE_STATE: &str = "tracestate";
 
 /// The maximum number of digits in `grpc-timeout`.
 const GRPC_DIGITS_MAX: usize = 8;
 const GRPC_NUMBER_MAX: u128 = 99_999_999;
 
+/// The headers of a request that the layer reads. Of a repeated header, it has the first value.
+#[derive(Default)]
+pub(super) struct Incoming<'h> {
+    grpc_timeout: Option<&'h HeaderValue>,
+    connect_timeout: Option<&'h HeaderValue>,
+    envoy_timeout: Option<&'h HeaderValue>,
+    trace_parent: Option<&'h HeaderValue>,
+    /// The urgency of RFC 9218, from all values. The RFC's default urgency is 3.
+    urgency: Option<u8>,
+}
+
+impl<'h> Incoming<'h> {
+    /// Finds the headers in one pass, which costs less than hashing each of their names.
+    pub(super) fn read(headers: &'h HeaderMap) -> Self {
+        let mut found = Self::default();
+        for (name, value) in headers {
+            let first = match name.as_str() {
+                GRPC_TIMEOUT => &mut found.grpc_timeout,
+                CONNECT_TIMEOUT => &mut found.connect_timeout,
+                ENVOY_TIMEOUT => &mut found.envoy_timeout,
+                TRACE_PARENT => &mut found.trace_parent,
+                PRIORITY => {
+                    found.urgency = urgency(value).or(found.urgency);
+                    continue;
+                }
+                _ => continue,
+            };
+            first.get_or_insert(value);
+        }
+        found
+    }
+
+    /// Returns the shortest timeout.
+    pub(super) fn time_left(&self) -> Option<Duration> {
+        let millis = |value| text(value)?.parse().ok().map(Duration::from_millis);
+        let timeouts = [
+            self.grpc_timeout.and_then(text).and_then(grpc_timeout),
+            self.connect_timeout.and_then(millis),
+            self.envoy_timeout.and_then(millis),
+        ];
+        timeouts.into_iter().flatten().min()
+    }
+
+    /// Maps the urgency of a trusted caller to a criticality.
+    pub(super) fn criticality(&self) -> Option<Criticality> {
+        match self.urgency? {
+            0..=2 => Some(Criticality::Critical),
+            3 => Some(Criticality::Default),
+            4..=7 => Some(Criticality::Sheddable),
+            _ => None,
+        }
+    }
+
+    /// Returns whether any client marks this request as background work. An urgency of 4 does not,
+    /// because a browser can send it with every `fetch`.
+    pub(super) fn is_background(&self) -> bool {
+        matches!(self.urgency, Some(5..=7))
+    }
+
+    /// Returns the W3C `traceparent` header if it is valid.
+    pub(super) fn trace_parent(&self) -> Option<&'h str> {
+        text(self.trace_parent?).filter(|parent| is_trace_parent(parent))
+    }
+}
+
 /// Returns whether these are the headers of a gRPC call.
 #[must_use]
 pub fn is_grpc(headers: &HeaderMap) -> bool {
-    text(headers, &CONTENT_TYPE).is_some_and(|kind| kind.starts_with("application/grpc"))
+    let kind = headers.get(CONTENT_TYPE).map(HeaderValue::as_bytes);
+    kind.is_some_and(|kind| kind.trim_ascii_start().starts_with(b"application/grpc"))
 }
 
-fn text<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Option<&'h str> {
-    headers.get(name)?.to_str().ok().map(str::trim)
+fn text(value: &HeaderValue) -> Option<&str> {
+    value.to_str().ok().map(str::trim)
 }
 
 /// Returns the shortest timeout in the caller's headers.
 #[must_use]
 pub fn time_left(headers: &HeaderMap) -> Option<Duration> {
-    let grpc = text(headers, &GRPC_TIMEOUT).and_then(grpc_timeout);
-    let others = TIMEOUTS_MS.iter().filter_map(|name| {
-        let ms = headers.get(*name)?.to_str().ok()?.trim();
-        ms.parse().ok().map(Duration::from_millis)
-    });
-    others.chain(grpc).min()
+    Incoming::read(headers).time_left()
 }
 
 /// Parses a `grpc-timeout` value, which has at most eight digits and a unit.
@@ -64,59 +125,39 @@ fn grpc_timeout(text: &str) -> Option<Duration> {
     }
 }
 
-/// Maps the urgency of a trusted caller to a criticality.
-pub(super) fn criticality(headers: &HeaderMap) -> Option<Criticality> {
-    match urgency(headers)? {
-        0..=2 => Some(Criticality::Critical),
-        3 => Some(Criticality::Default),
-        4..=7 => Some(Criticality::Sheddable),
-        _ => None,
-    }
-}
-
-/// Returns whether any client marks this request as background work. An urgency of 4 does not,
-/// because a browser can send it with every `fetch`.
-pub(super) fn is_background(headers: &HeaderMap) -> bool {
-    matches!(urgency(headers), Some(5..=7))
-}
-
-/// Returns the urgency of RFC 9218. The RFC's default urgency is 3.
-fn urgency(headers: &HeaderMap) -> Option<u8> {
-    let lines = headers.get_all(&PRIORITY).into_iter();
-    let members = lines.filter_map(|line| line.to_str().ok());
-    let members = members.flat_map(|line| line.split(','));
+/// Returns the urgency in one `priority` header.
+fn urgency(value: &HeaderValue) -> Option<u8> {
     // Each member may have parameters. If `u` is repeated, the last value applies.
-    let mut urgency = members.filter_map(|member| {
+    let mut urgency = text(value)?.split(',').filter_map(|member| {
         let member = member.split(';').next()?.trim();
         member.strip_prefix("u=")?.parse::<u8>().ok()
     });
     urgency.next_back()
 }
 
-/// Returns the W3C `traceparent` header if it is valid.
-pub(super) fn trace_parent(headers: &HeaderMap) -> Option<&str> {
-    let parent = text(headers, &TRACE_PARENT)?;
+fn is_trace_parent(parent: &str) -> bool {
     let is_hex = |part: &str, length: usize| {
         let is_digit = |byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
         part.len() == length && part.bytes().all(is_digit)
     };
     let is_id = |part: &str, length| is_hex(part, length) && part.bytes().any(|byte| byte != b'0');
     let mut parts = parent.split('-');
-    let version = parts.next()?;
-    let is_valid = is_hex(version, 2)
+    let version = parts.next().unwrap_or_default();
+    is_hex(version, 2)
         && version != "ff"
-        && is_id(parts.next()?, 32)
-        && is_id(parts.next()?, 16)
-        && is_hex(parts.next()?, 2)
+        && parts.next().is_some_and(|trace| is_id(trace, 32))
+        && parts.next().is_some_and(|span| is_id(span, 16))
+        && parts.next().is_some_and(|flags| is_hex(flags, 2))
         // Later versions may have more fields.
-        && (version != "00" || parts.next().is_none());
-    is_valid.then_some(parent)
+        && (version != "00" || parts.next().is_none())
 }
 
 /// Returns the values of all `tracestate` headers.
 pub(super) fn trace_state(headers: &HeaderMap) -> impl Iterator<Item = &str> {
-    let values = headers.get_all(TRACE_STATE).into_iter();
-    values.filter_map(|value| value.to_str().ok())
+    let values = headers
+        .iter()
+        .filter(|(name, _)| name.as_str() == TRACE_STATE);
+    values.filter_map(|(_, value)| value.to_str().ok())
 }
 
 /// Propagates the context of the current request or message to another service: the time until its
@@ -134,7 +175,10 @@ pub fn outgoing_headers(headers: &mut HeaderMap) {
     };
     if let Some(deadline) = context.deadline() {
         let left = deadline.saturating_duration_since(Instant::now());
-        let given = text(headers, &GRPC_TIMEOUT).and_then(grpc_timeout);
+        let given = headers
+            .get(GRPC_TIMEOUT)
+            .and_then(text)
+            .and_then(grpc_timeout);
         let left = given.map_or(left, |given| given.min(left));
         // The time is rounded up. Otherwise the receiver would give up just before the deadline, and
         // its response would look like a failure of its own.
@@ -159,9 +203,9 @@ pub fn outgoing_headers(headers: &mut HeaderMap) {
     }
 }
 
-fn insert(headers: &mut HeaderMap, name: HeaderName, value: &str) {
+fn insert(headers: &mut HeaderMap, name: &'static str, value: &str) {
     if let Ok(value) = HeaderValue::from_str(value) {
-        headers.insert(name, value);
+        headers.insert(HeaderName::from_static(name), value);
     }
 }
 
@@ -175,6 +219,14 @@ mod tests {
             headers.append(*name, value.parse().expect("a header"));
         }
         headers
+    }
+
+    fn criticality(headers: &HeaderMap) -> Option<Criticality> {
+        Incoming::read(headers).criticality()
+    }
+
+    fn trace_parent(headers: &HeaderMap) -> Option<&str> {
+        Incoming::read(headers).trace_parent()
     }
 
     #[test]

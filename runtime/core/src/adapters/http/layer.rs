@@ -18,7 +18,10 @@ use tower_layer::Layer;
 use tower_service::Service;
 use treewarden_resilience::retry::MayHaveRun;
 
-use super::{Refusal, headers};
+use super::{
+    Refusal,
+    headers::{self, Incoming},
+};
 use crate::{Criticality, MessageContext, message::with_context::Scoped};
 
 type BoxError = Box<dyn Error + Send + Sync>;
@@ -100,6 +103,7 @@ impl RequestLayer {
     fn context(
         &self,
         headers: &HeaderMap,
+        incoming: &Incoming<'_>,
         callers_deadline: Option<Instant>,
         now: Instant,
     ) -> MessageContext {
@@ -111,14 +115,14 @@ impl RequestLayer {
             context = context.with_deadline(deadline);
         }
         let criticality = if self.trusts_priority {
-            headers::criticality(headers).unwrap_or(self.criticality)
-        } else if self.criticality != Criticality::Critical && headers::is_background(headers) {
+            incoming.criticality().unwrap_or(self.criticality)
+        } else if self.criticality != Criticality::Critical && incoming.is_background() {
             Criticality::Sheddable
         } else {
             self.criticality
         };
         context = context.with_criticality(criticality);
-        match headers::trace_parent(headers) {
+        match incoming.trace_parent() {
             Some(parent) if context.trace_parent().is_none() => context
                 .with_trace_parent(parent)
                 .with_trace_state(headers::trace_state(headers)),
@@ -177,18 +181,18 @@ where
 
     fn call(&mut self, mut request: Request<B>) -> Self::Future {
         let now = Instant::now();
+        let incoming = Incoming::read(request.headers());
+        let callers_deadline = incoming.time_left().and_then(|time| now.checked_add(time));
+        let context = self
+            .settings
+            .context(request.headers(), &incoming, callers_deadline, now);
 
         // An outer layer of this type has seen the request earlier, so its value stays.
-        let callers_time = headers::time_left(request.headers());
-        let callers_deadline = callers_time.and_then(|time| now.checked_add(time));
         if let Some(deadline) = callers_deadline {
             let extensions = request.extensions_mut();
             extensions.get_or_insert(CallersDeadline(deadline));
         }
 
-        let context = self
-            .settings
-            .context(request.headers(), callers_deadline, now);
         let deadline = context.deadline();
         let is_late = deadline.is_some_and(|deadline| deadline <= now);
         let unready = self.unready.take();
@@ -213,7 +217,8 @@ pin_project! {
         handled: Option<Scoped<F>>,
         cut_off: Option<Instant>,
         // Created if the response is not immediately ready.
-        timer: Option<Pin<Box<Sleep>>>,
+        #[pin]
+        timer: Option<Sleep>,
         otherwise: Refusal,
         is_grpc: bool,
     }
@@ -235,13 +240,13 @@ where
                 Poll::Ready(Ok(response)) => return Poll::Ready(Ok(response)),
                 Poll::Ready(Err(error)) => refusal_of(error),
                 Poll::Pending => {
-                    let Some(cut_off) = *this.cut_off else {
+                    if this.timer.is_none() {
+                        this.timer.set(this.cut_off.map(sleep_until));
+                    }
+                    let Some(timer) = this.timer.as_pin_mut() else {
                         return Poll::Pending;
                     };
-                    let timer = this
-                        .timer
-                        .get_or_insert_with(|| Box::pin(sleep_until(cut_off)));
-                    ready!(timer.as_mut().poll(cx));
+                    ready!(timer.poll(cx));
                     tracing::debug!("a request was cancelled, because it exceeded its deadline");
                     this.handled.set(None);
                     Refusal::TooLate
