@@ -10,3 +10,4 @@ mod meter;
 mod routing;
 mod topics;
 mod waiters;
+mod waits;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tokio::time::sleep;
+use treewarden_resilience::Dice;
 use treewarden_runtime::{Actor, ActorRef, Context, Failure, Mailbox, Reply, SpawnOptions, System};
 use treewarden_supervisor::Child;
 
@@ -104,6 +105,14 @@ pub(crate) fn run(
     script: impl FnOnce(&mut Context<Member>) + Send + 'static,
 ) {
     tell(member, Msg::Run(Box::new(script)));
+}
+
+/// Returns the items in a random order, which is the same in each run.
+pub(crate) fn shuffled<T>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+    let dice = Dice::seeded(1);
+    let mut items = Vec::from_iter(items);
+    items.sort_by_cached_key(|_| dice.roll());
+    items
 }
 
 /// Waits until all tasks are idle.

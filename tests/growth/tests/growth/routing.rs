@@ -1,6 +1,7 @@
 //! The subscribers of topics, and the workers of routers, pools and work queues.
 //!
-//! `LeastLoaded` and `Rendezvous` compare all workers for each message, as they document.
+//! A key costs a hash for each worker, and `LeastLoaded` reads all loads if no worker is idle, as they
+//! document.
 
 use treewarden_runtime::{
     ActorRef, Ejection, PeakEwma, Router, Routing, SlowSubscriber, System, Topic, WorkQueue,
@@ -8,21 +9,29 @@ use treewarden_runtime::{
 use treewarden_supervisor::{PartitionSupervisor, Pool, Supervisor};
 
 use crate::members::{
-    HOUR, MILLI, Msg, SECOND, child, count_concurrently, fill, run, settle, spawn, spawn_small,
-    tell, tell_all,
+    HOUR, MILLI, Msg, SECOND, child, count_concurrently, fill, run, settle, shuffled, spawn,
+    spawn_small, tell, tell_all,
 };
 
 crate::meter::linear![
     subscribers_that_come_and_go,
     full_subscribers,
     stuck_subscribers_of_an_actor,
+    subscribers_that_change_during_a_publish,
     workers_that_come_and_go,
+    workers_that_change_while_they_are_asked,
+    workers_that_fail_while_others_change,
+    workers_of_which_half_have_ended,
     full_workers,
     workers_that_reply_one_by_one,
     failing_workers,
     pool_and_partitions,
     workers_of_a_queue,
 ];
+
+/// A router's list must have several pages at both sizes. Its cost grows only logarithmically from
+/// there on.
+const MANY_PAGES: usize = 4;
 
 fn topic_of(system: &System, members: &[ActorRef<Msg>], slow: SlowSubscriber) -> Topic<()> {
     let topic = system.topic(format!("{slow:?}")).unwrap();
@@ -79,7 +88,24 @@ async fn stuck_subscribers_of_an_actor(size: usize) {
     reply.await.unwrap();
 }
 
+async fn subscribers_that_change_during_a_publish(size: usize) {
+    let system = System::new("test");
+    let members = spawn_small(&system, size);
+    fill(&members, SECOND).await;
+    let topic = topic_of(&system, &members, SlowSubscriber::Wait);
+    let change = async {
+        for (leaving, joining) in shuffled(&members).into_iter().zip(spawn(&system, size / 2)) {
+            leaving.kill();
+            topic.subscribe(joining.recipient(), SlowSubscriber::Wait);
+            tokio::task::yield_now().await;
+        }
+    };
+    let (published, ()) = tokio::join!(topic.publish(()), change);
+    assert_eq!(published.delivered, size / 2);
+}
+
 async fn workers_that_come_and_go(size: usize) {
+    let size = MANY_PAGES * size;
     let members = spawn(&System::new("test"), size);
     for routing in [
         Routing::RoundRobin,
@@ -93,6 +119,55 @@ async fn workers_that_come_and_go(size: usize) {
         assert_eq!(router.broadcast(Msg::Nothing).await.told, size);
         assert_eq!(router.workers().len(), size);
         assert!(members.iter().all(|member| router.remove(member).is_some()));
+    }
+}
+
+/// Each change happens while an ask still uses the list from before that change.
+async fn workers_that_change_while_they_are_asked(size: usize) {
+    let size = MANY_PAGES * size;
+    let members = spawn(&System::new("test"), size);
+    let router = router_of(&members[..1], Routing::RoundRobin);
+    let mut asks = Vec::new();
+    let mut ask = async || {
+        let router = router.clone();
+        let ask = async move { router.ask(|reply| Msg::Answer(SECOND, reply)).await };
+        asks.push(tokio::spawn(ask));
+        tokio::task::yield_now().await;
+    };
+    for member in &members[1..] {
+        router.add(member.clone());
+        ask().await;
+    }
+    for member in shuffled(&members[1..]) {
+        assert!(router.remove(member).is_some());
+        ask().await;
+    }
+
+    for ask in asks {
+        ask.await.unwrap().unwrap();
+    }
+}
+
+async fn workers_that_fail_while_others_change(size: usize) {
+    let size = MANY_PAGES * size;
+    let members = spawn(&System::new("test"), size);
+    let router = router_of(&members, Routing::RoundRobin);
+    for (failing, changing) in members.iter().zip(shuffled(&members)) {
+        assert!(router.report(failing, false));
+        assert!(router.remove(changing).is_some());
+        router.add(changing.clone());
+    }
+    assert!(router.workers().iter().any(|worker| worker.is_ejected));
+}
+
+async fn workers_of_which_half_have_ended(size: usize) {
+    let size = MANY_PAGES * size;
+    let members = spawn(&System::new("test"), size);
+    let router = router_of(&members, Routing::LeastLoaded);
+    for member in shuffled(&members).into_iter().take(size / 2) {
+        member.kill();
+        settle().await;
+        assert!(router.tell(Msg::Nothing).await.is_ok());
     }
 }
 

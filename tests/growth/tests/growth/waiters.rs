@@ -1,20 +1,22 @@
 //! The callers that wait at a mailbox or at a resilience policy.
 //!
-//! In each scenario, every other caller gives up, the last one first, and the others are served.
+//! In most scenarios, every other caller gives up, in random order, and the others are served.
 
+use std::task::{Context, Waker};
 use std::time::Duration;
 
+use tokio::task::unconstrained;
 use tokio::time::{Instant, sleep, timeout};
-use treewarden_resilience::IdempotencyKey;
 use treewarden_resilience::bulkhead::BulkheadConfig;
 use treewarden_resilience::idempotency::{Begin, IdempotencyConfig};
 use treewarden_resilience::keyed::{PerKey, PerKeyConfig};
 use treewarden_resilience::rate::{Rate, RateConfig};
-use treewarden_runtime::{Mailbox, Shedding, System};
+use treewarden_resilience::{Dice, IdempotencyKey};
+use treewarden_runtime::{Mailbox, Shedding, System, WorkQueue};
 
 use crate::members::{
-    HOUR, MILLI, Msg, SECOND, count_concurrently, fill, settle, spawn, spawn_small, spawn_with,
-    tell,
+    HOUR, MILLI, Msg, SECOND, count_concurrently, fill, settle, shuffled, spawn, spawn_small,
+    spawn_with, tell,
 };
 
 crate::meter::linear![
@@ -24,14 +26,32 @@ crate::meter::linear![
     callers_of_a_bulkhead,
     callers_of_a_rate_limit,
     keys_of_policies,
+    crowd_that_leaves_a_mailbox,
+    crowd_that_leaves_a_work_queue,
+    crowd_that_leaves_a_bulkhead,
+    crowd_that_leaves_a_rate_limit,
 ];
 
 /// Returns how long this caller waits. Those that give up do so within a second.
 fn wait_max(number: usize, size: usize) -> Duration {
     match number % 2 {
-        0 => MILLI * (size - number) as u32,
+        0 => MILLI * (1 + Dice::seeded(number as u64).roll() % size as u64) as u32,
         _ => HOUR,
     }
+}
+
+/// Lets many callers wait, and then drops them in random order. A queue that closes each gap at once
+/// spends few instructions on each caller that it moves, so only a longer queue reveals it.
+fn wait_and_leave<F: IntoFuture>(size: usize, wait: impl Fn() -> F) {
+    let callers = (0..16 * size).map(|_| {
+        let mut caller = Box::pin(unconstrained(wait().into_future()));
+        let polled = caller
+            .as_mut()
+            .poll(&mut Context::from_waker(Waker::noop()));
+        assert!(polled.is_pending());
+        caller
+    });
+    drop(shuffled(callers));
 }
 
 async fn senders_at_a_full_mailbox(size: usize) {
@@ -138,4 +158,29 @@ async fn keys_of_policies(size: usize) {
         }
         sleep(HOUR).await;
     }
+}
+
+async fn crowd_that_leaves_a_mailbox(size: usize) {
+    let members = spawn_small(&System::new("test"), 1);
+    fill(&members, HOUR).await;
+    wait_and_leave(size, || members[0].tell(Msg::Nothing));
+}
+
+async fn crowd_that_leaves_a_work_queue(size: usize) {
+    let queue = WorkQueue::new(1);
+    assert!(queue.push(()).await.is_ok());
+    wait_and_leave(size, || queue.push(()));
+}
+
+async fn crowd_that_leaves_a_bulkhead(size: usize) {
+    let bulkhead = BulkheadConfig::new(1).waiting_max(100_000).build().unwrap();
+    let _permit = bulkhead.try_acquire(0).unwrap();
+    wait_and_leave(size, || bulkhead.acquire(0));
+    assert_eq!(bulkhead.waiting(), 0);
+}
+
+async fn crowd_that_leaves_a_rate_limit(size: usize) {
+    let rate = RateConfig::new(100, SECOND).burst(1).build().unwrap();
+    rate.acquire(1, HOUR).await.unwrap();
+    wait_and_leave(size, || rate.acquire(1, HOUR));
 }
