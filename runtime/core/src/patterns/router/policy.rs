@@ -419,6 +419,19 @@ mod tests {
     }
 
     #[test]
+    fn scan_finds_the_first_hash_that_reaches_the_floor() {
+        let mixed_identities = Vec::from_iter((0..150).map(mix));
+        for key in 0..2000 {
+            let hashes = mixed_identities.iter().map(|mixed| mix(key ^ mixed));
+            let (position, highest) = hashes.enumerate().max_by_key(|(_, hash)| *hash).unwrap();
+            let scan = |floor| first_near_floor(floor, key, &mixed_identities);
+            assert_eq!(scan(highest), Some(position));
+            assert_eq!(scan(highest + (1 << 33)), None);
+            assert_eq!(scan(0), Some(0));
+        }
+    }
+
+    #[test]
     fn the_power_of_two_avoids_the_slow_and_the_busy() {
         let mut workers = idle(4);
         for worker in &mut workers {
