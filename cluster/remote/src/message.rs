@@ -17,6 +17,7 @@ use treewarden_base::env::PerProcess;
 use treewarden_base::local::LocalExt;
 use treewarden_runtime::{
     AskError, Criticality, MessageContext,
+    plumbing::relay::Relay,
     wire::{self, ReplySink, Site},
 };
 
@@ -137,17 +138,23 @@ impl Cold {
         mut replies: Vec<Exported>,
         note: Option<Note>,
     ) -> Box<Self> {
-        // Only an ask has a note. The other replies in its message have been forwarded.
-        let may_be_forwarded = note.is_some() && replies.len() > 1;
-        for reply in &mut replies {
-            reply.sink.note.clone_from(&note);
-            reply.sink.may_be_forwarded = may_be_forwarded;
+        if let Some(note) = &note {
+            note_errors(&mut replies, note);
         }
         Box::new(Self {
             context,
             replies,
             delivery: None,
         })
+    }
+}
+
+/// Marks the replies of an ask's message. If there are several, the others have been forwarded.
+fn note_errors(replies: &mut [Exported], note: &Note) {
+    let may_be_forwarded = replies.len() > 1;
+    for reply in replies {
+        reply.sink.note = Some(note.clone());
+        reply.sink.may_be_forwarded = may_be_forwarded;
     }
 }
 
@@ -165,6 +172,8 @@ pub(crate) struct Sink {
     note: Option<Note>,
     /// Whether a handler may have had the reply, so that no error of it is safe to retry.
     may_be_forwarded: bool,
+    /// Set if the asker has kept its message. An error then ends only the current attempt.
+    lender: Option<Arc<Relay>>,
 }
 
 /// Passes a [`RemoteAsk`](super::RemoteAsk) an error that `AskError` cannot express.
@@ -176,7 +185,13 @@ impl Sink {
             sink: Some(sink),
             note: Some(note),
             may_be_forwarded: false,
+            lender: None,
         }
+    }
+
+    /// Makes an error give the reply back to its message, and go to the attempt in `relay`.
+    pub(crate) fn lend_from(&mut self, relay: Arc<Relay>) {
+        self.lender = Some(relay);
     }
 
     /// Passes the answer to the asker. Returns `false` if it could not be decoded.
@@ -196,9 +211,21 @@ impl Sink {
         } else {
             error
         };
-        if let Some(sink) = self.sink.take() {
-            run_callback(|| sink(Err(error)));
-        }
+        self.end_with(error);
+    }
+
+    fn end_with(&mut self, error: AskError) {
+        let Some(sink) = self.sink.take() else {
+            return;
+        };
+        run_callback(|| match &self.lender {
+            Some(relay) => {
+                // The next attempt needs the reply, so it must be back first.
+                drop(sink);
+                relay.end_attempt(Err(error));
+            }
+            None => sink(Err(error)),
+        });
     }
 
     /// Gives the reply back to its message, which is returned to its sender. If there is no such
@@ -211,9 +238,7 @@ impl Sink {
 
 impl Drop for Sink {
     fn drop(&mut self) {
-        if let Some(sink) = self.sink.take() {
-            run_callback(|| sink(Err(AskError::Disconnected)));
-        }
+        self.end_with(AskError::Disconnected);
     }
 }
 
@@ -245,6 +270,7 @@ fn export(sink: ReplySink) -> u64 {
         sink: Some(sink),
         note: None,
         may_be_forwarded: false,
+        lender: None,
     };
     EXPORTED.with_borrow_mut(|exported| exported.push(Exported { number, sink }));
     EXPORTED_COUNT.store(EXPORTED_COUNT.load() + 1);
@@ -411,6 +437,15 @@ impl Outgoing {
     /// Returns the replies that the message contains.
     pub(crate) fn replies(&self) -> &[Exported] {
         self.cold.as_ref().map_or(&[], |cold| &cold.replies)
+    }
+
+    pub(crate) fn replies_mut(&mut self) -> &mut [Exported] {
+        self.cold.as_mut().map_or(&mut [], |cold| &mut cold.replies)
+    }
+
+    /// Marks a message that was encoded without a note as that of an ask.
+    pub(crate) fn note_errors_in(&mut self, note: &Note) {
+        note_errors(self.replies_mut(), note);
     }
 }
 

@@ -15,6 +15,7 @@
 //! | [`noting_drains`] | retries that outlast the drain of an actor |
 //! | [`topics`] | topics whose publishers are on other nodes |
 //! | [`waits`] | deadlocks across nodes |
+//! | [`relay`] | requests that are repeated if their actor has stopped |
 //! | [`routing`] | routers whose targets are not local actors |
 //! | [`DirectTell`], [`Withdrawal`] | blocking tells through a name or a router |
 //! | `wire` | replies that travel to other nodes; postcard with a limit on nesting |
@@ -72,6 +73,11 @@ pub mod routing {
 
 pub use crate::actor::deadlock::on_behalf_of_caller;
 
+/// Requests that return to their asker if a stopped actor has not handled them.
+pub mod relay {
+    pub use crate::message::relay::{AttemptGuard, Erased, Relay};
+}
+
 /// The topics of a cluster node, which get messages from other nodes.
 pub mod topics {
     pub use crate::system::topics::{Demand, Source, Topics};
@@ -90,7 +96,7 @@ pub mod waits {
 pub mod guest {
     pub use crate::actor::cell::detached::DetachedAddress;
     pub use crate::actor::guest::{
-        Guest, Travelling, current, discard, is_outside_its_request, overdraw, pass_on, refuse,
-        reject, tell_beyond_capacity, try_pass_on,
+        Guest, Travelling, current, discard, give_up, is_outside_its_request, overdraw, pass_on,
+        refuse, reject, tell_beyond_capacity, try_pass_on,
     };
 }

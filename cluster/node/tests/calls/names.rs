@@ -1,6 +1,7 @@
 //! Calls to a name, whose holder comes and goes.
 
 use std::{
+    cell::Cell,
     pin::{Pin, pin},
     sync::Arc,
     task::Waker,
@@ -301,4 +302,51 @@ async fn cancelled_leave_ends_although_an_actor_still_has_a_backlog() {
     }
 
     until_async("the withdrawal", async || other.total().await.is_ok()).await;
+}
+
+thread_local! {
+    /// The number of times that this thread has encoded a [`Counted`].
+    static ENCODINGS: Cell<usize> = const { Cell::new(0) };
+}
+
+#[derive(serde::Deserialize)]
+struct Counted(());
+
+impl serde::Serialize for Counted {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        ENCODINGS.set(ENCODINGS.get() + 1);
+        serializer.serialize_newtype_struct("Counted", &())
+    }
+}
+
+struct Mirror;
+
+#[treewarden_macros::actor(remote = "test/mirror", crate = facade)]
+impl Mirror {
+    #[ask]
+    fn reflect(&self, value: Counted) -> Counted {
+        value
+    }
+
+    #[ask]
+    fn sees_context(&self, cx: &mut Context<Self>) -> bool {
+        cx.message().is_some() || MessageContext::inherited().is_some()
+    }
+}
+
+#[tokio::test]
+async fn ask_by_name_is_encoded_as_often_as_one_by_reference() {
+    let [a, b, _c] = cluster().await;
+    for (name, host, encodings) in [("here", &a, 0), ("there", &b, 2)] {
+        let mirror = host.system().spawn(Mirror);
+        host.groups().register(name, &mirror).unwrap();
+        let mirror = MirrorClient::from(a.groups().named(name));
+
+        // The first message of a type can have a trial.
+        soon(mirror.reflect(Counted(()))).await.unwrap();
+        ENCODINGS.set(0);
+        soon(mirror.reflect(Counted(()))).await.unwrap();
+        assert_eq!(ENCODINGS.get(), encodings, "{name}");
+        assert_eq!(soon(mirror.sees_context()).await, Ok(false), "{name}");
+    }
 }

@@ -171,7 +171,8 @@ async fn random_value_arrives_unchanged_or_is_refused_by_its_sender() {
     node.expose("judge", &actor).unwrap();
     node.groups().register("judge", &actor).unwrap();
     let judge = JudgeClient::from(node.remote(&node.id(), "judge"));
-    let named = JudgeClient::from(node.groups().named("judge"));
+    let other = start("b", &[&node]).await;
+    let named = JudgeClient::from(other.groups().named("judge"));
 
     let mut refusals = 0;
     let seeds = seeds(1000);

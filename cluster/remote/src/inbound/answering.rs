@@ -112,7 +112,7 @@ impl Answering {
 
     /// Runs `decode`, and routes the replies that it decodes to this link.
     pub(super) fn importing<R>(self: &Arc<Self>, decode: impl FnOnce() -> R) -> R {
-        wire::with_asker(Some(&self.asker), || wire::receive(self.clone(), decode))
+        wire::with_asker(&self.asker, || wire::receive(self.clone(), decode))
     }
 
     pub(crate) fn window(&self) -> Window {

@@ -22,7 +22,7 @@ use tokio::{
 use treewarden_base::attempts::{Attempts, Effect};
 use treewarden_runtime::{AskError, MessageContext, plumbing::waits::Reporting};
 
-use super::Waiting;
+use super::ask::Waiting;
 use crate::{
     error::RemoteAskError,
     frame::WireDelivery,

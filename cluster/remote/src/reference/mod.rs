@@ -1,6 +1,7 @@
-//! [`RemoteRef`]: a reference to an actor on another node, and the futures of its tells and asks.
+//! [`RemoteRef`]: a reference to an actor on another node, and the future of its tells.
 
 pub(crate) mod acknowledged;
+mod ask;
 mod creating;
 pub(crate) mod link_wait;
 #[doc(hidden)]
@@ -10,40 +11,33 @@ pub mod repeatable;
 use std::{
     cell::Cell,
     fmt,
-    future::{Future, IntoFuture, poll_fn},
+    future::Future,
     hash::{Hash, Hasher},
     marker::PhantomData,
     mem::ManuallyDrop,
     pin::Pin,
-    sync::{Arc, OnceLock},
+    sync::Arc,
     task::{Context, Poll, Waker},
-    time::Duration,
 };
 
-use tokio::{
-    sync::oneshot,
-    task::coop,
-    time::{Instant, timeout_at},
-};
+use tokio::task::coop;
 use treewarden_base::local::LocalExt;
 use treewarden_runtime::{
-    AskError, Deliver, MessageContext, Monitorable, Recipient, RecipientTell, Reply, TellError,
-    plumbing::{
-        MonitorRequest,
-        waits::{ExternalWait, Reporting},
-    },
+    Deliver, MessageContext, Monitorable, Recipient, RecipientTell, Reply, TellError,
+    plumbing::{MonitorRequest, waits::ExternalWait},
 };
 
+pub use self::ask::RemoteAsk;
 use self::{acknowledged::RemoteDelivery, link_wait::TellTo};
 use crate::{
     codec::CodecError,
-    error::{RemoteAskError, RemoteTellError},
+    error::RemoteTellError,
     lane::Lane,
     links::Shared,
-    message::{Note, Outgoing, RemoteMessage, hand_over},
+    message::{Outgoing, RemoteMessage, hand_over},
     outbound::{
         monitor::RemoteMonitor,
-        peer::{Peer, Target},
+        peer::Target,
         ticket::{Ticket, Unsent},
     },
 };
@@ -257,13 +251,7 @@ impl<M: RemoteMessage> RemoteRef<M> {
         T: Send + 'static,
         F: FnOnce(Reply<T>) -> M,
     {
-        RemoteAsk {
-            target: &self.target,
-            question,
-            context: None,
-            deadline: None,
-            asks: PhantomData,
-        }
+        RemoteAsk::new(&self.target, question)
     }
 
     /// Monitors the exits of the actor. Events use the [control lane](Lane::Control), so they can
@@ -584,231 +572,5 @@ impl<M> fmt::Debug for RemoteTell<'_, M> {
             Stage::Waiting(_) => f.write_str("RemoteTell(waiting)"),
             Stage::Taken => f.write_str("RemoteTell(taken)"),
         }
-    }
-}
-
-/// A request to an actor on another node, created by [`RemoteRef::ask`]. Nothing is sent before it
-/// is awaited.
-///
-/// Without a [`timeout`](Self::timeout) or [`deadline`](Self::deadline), the ask waits until the
-/// reply arrives or becomes impossible. It fails for the same reasons as a local ask, and when the
-/// link is lost. The deadline is sent as the remaining time, and a request that expires in the
-/// remote mailbox is not handled.
-///
-/// # Cancel safety
-///
-/// Dropping the future before the request is queued for the link withdraws the request. After that,
-/// the request is still handled, and its reply is discarded and counted in
-/// [`LinkCount::RepliesLate`](super::LinkCount::RepliesLate).
-#[must_use = "an ask is not sent until it is awaited"]
-pub struct RemoteAsk<'a, M, T, F> {
-    target: &'a Target,
-    question: F,
-    context: Option<MessageContext>,
-    deadline: Option<Instant>,
-    asks: PhantomData<fn(M) -> T>,
-}
-
-impl<M, T, F> RemoteAsk<'_, M, T, F> {
-    /// Fails the ask after `timeout` from now.
-    pub fn timeout(self, timeout: Duration) -> Self {
-        // If the sum overflows, there is no deadline.
-        match Instant::now().checked_add(timeout) {
-            Some(deadline) => self.deadline(deadline),
-            None => self,
-        }
-    }
-
-    /// Fails the ask at `deadline`.
-    pub fn deadline(mut self, deadline: Instant) -> Self {
-        self.deadline = Some(deadline);
-        self
-    }
-
-    /// Sends `context` with the request. The ask fails at the context's deadline, or at its own if
-    /// that is earlier.
-    ///
-    /// By default, an ask that is first polled in a handler inherits the context of the current
-    /// message, as [local asks](treewarden_runtime::Ask::context) do.
-    pub fn context(mut self, context: MessageContext) -> Self {
-        self.context = Some(context);
-        self
-    }
-}
-
-impl<'a, M, T, F> IntoFuture for RemoteAsk<'a, M, T, F>
-where
-    M: RemoteMessage,
-    T: Send + 'static,
-    F: FnOnce(Reply<T>) -> M + Send + 'a,
-{
-    type Output = Result<T, RemoteAskError>;
-    type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send + 'a>>;
-
-    fn into_future(self) -> Self::IntoFuture {
-        Box::pin(async {
-            self.run()
-                .await
-                .map_err(RemoteAskError::without_not_connected)
-        })
-    }
-}
-
-/// Returns the error of an ask that was not sent. A loop of such asks never waits, so it must
-/// sometimes yield.
-async fn fail_at_once<T>(error: RemoteAskError) -> Result<T, RemoteAskError> {
-    coop::consume_budget().await;
-    Err(error)
-}
-
-impl<M, T, F> RemoteAsk<'_, M, T, F>
-where
-    M: RemoteMessage,
-    T: Send + 'static,
-    F: FnOnce(Reply<T>) -> M + Send,
-{
-    /// Runs the ask, which unlike an awaited one can fail with [`RemoteAskError::NotConnected`].
-    #[doc(hidden)]
-    pub async fn run(mut self) -> Result<T, RemoteAskError> {
-        // An actor cannot handle the request while its handler waits for the reply.
-        if self.target.is_current() {
-            return fail_at_once(AskError::SelfAsk.into()).await;
-        }
-
-        // Like a local ask, inherit the context of the current message unless one was given.
-        self.context = self.context.or_else(MessageContext::inherited);
-        if let Some(context) = &self.context {
-            self.deadline = context.deadline_of_ask(self.deadline);
-        }
-
-        let target = self.target;
-        let peer = &*target.peer;
-        let context = match (self.context, self.deadline) {
-            (context, None) => context,
-            (context, Some(deadline)) => Some(context.unwrap_or_default().with_deadline(deadline)),
-        };
-
-        // If the ask fails with an error that `AskError` cannot express, the peer stores that error
-        // here.
-        let note: Note = Arc::new(OnceLock::new());
-        let (answered, answer) = oneshot::channel();
-        let message = (self.question)(Reply::from_fn(move |result| {
-            // The receiver is gone if the ask was dropped.
-            let _ = answered.send(result);
-        }));
-        let outgoing = match target.encode(&message, context, Some(note.clone())) {
-            Ok(outgoing) => outgoing,
-            Err(error) => return fail_at_once(RemoteAskError::from_encode(error)).await,
-        };
-
-        // The guard exists before the request is queued, so that every exit unregisters the ask.
-        let mut in_flight = InFlight::new(peer, &outgoing);
-        if !answer.is_empty() {
-            // The question has used up its reply, so a reply in the message is another asker's.
-            in_flight.number = None;
-        }
-
-        match target.send(outgoing) {
-            // The request is queued. `hand_over` only drops the message, whose reply the encoding
-            // has taken out.
-            Ok(None) => hand_over(message),
-            Err((unsent, outgoing)) => {
-                outgoing.disarm();
-                return fail_at_once(peer.ask_error(unsent)).await;
-            }
-            // The request waits for credit or queue capacity.
-            Ok(Some(ticket)) => {
-                Waiting { target, ticket }.until_sent(self.deadline).await?;
-                hand_over(message);
-            }
-        }
-
-        let outcome = by(self.deadline, Reporting::new(answer, target)).await;
-        if matches!(outcome, Some(Ok(Ok(_)))) {
-            // The ask was already unregistered when its reply arrived, so the guard need not take
-            // the peer's lock.
-            in_flight.number = None;
-        }
-        drop(in_flight);
-        match outcome {
-            Some(Ok(Ok(answer))) => Ok(answer),
-            Some(Ok(Err(error))) => Err(note.get().cloned().unwrap_or(error.into())),
-            Some(Err(_)) => Err(AskError::NoReply.into()),
-            None => Err(AskError::Timeout.into()),
-        }
-    }
-}
-
-/// Returns the output of `future`, or `None` if the deadline passes first.
-async fn by<F: Future>(deadline: Option<Instant>, future: F) -> Option<F::Output> {
-    match deadline {
-        Some(deadline) => timeout_at(deadline, future).await.ok(),
-        None => Some(future.await),
-    }
-}
-
-/// The position of an ask or a delivery in its channel's wait queue. Dropping it leaves the queue.
-struct Waiting<'a> {
-    target: &'a Target,
-    ticket: Arc<Ticket>,
-}
-
-impl Waiting<'_> {
-    /// Waits until the message is queued for the link. After an error, it is never sent.
-    async fn until_sent(self, deadline: Option<Instant>) -> Result<(), RemoteAskError> {
-        let settled = || poll_fn(|cx| self.ticket.poll(cx.waker()));
-
-        // The link can take the message until the moment of its withdrawal. `Expired` is safe to
-        // retry, so the timer alone must not decide it.
-        let reporting = Reporting::new(settled(), self.target);
-        if by(deadline, reporting).await.is_none() && self.target.cancel(&self.ticket) {
-            return Err(AskError::Expired.into());
-        }
-
-        // This does not wait, because a ticket is settled under the lock that removes it.
-        let outcome = settled().await;
-        outcome.map_err(|unsent| self.target.peer.ask_error(unsent))
-    }
-}
-
-impl Drop for Waiting<'_> {
-    fn drop(&mut self) {
-        // This has no effect if the message has already left the queue.
-        self.target.cancel(&self.ticket);
-    }
-}
-
-/// A guard that unregisters an ask when its caller stops waiting.
-struct InFlight<'a> {
-    peer: &'a Peer,
-    number: Option<u64>,
-}
-
-impl<'a> InFlight<'a> {
-    fn new(peer: &'a Peer, outgoing: &Outgoing) -> Self {
-        // Further replies belong to other askers, which still wait. Each of them stays registered
-        // until it is answered or the link ends.
-        let number = match outgoing.replies() {
-            [only] => Some(only.number),
-            _ => None,
-        };
-        Self { peer, number }
-    }
-}
-
-impl Drop for InFlight<'_> {
-    fn drop(&mut self) {
-        if let Some(number) = self.number {
-            self.peer.forget_ask(number);
-        }
-    }
-}
-
-impl<M, T, F> fmt::Debug for RemoteAsk<'_, M, T, F> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RemoteAsk")
-            .field("target", &self.target)
-            .field("deadline", &self.deadline)
-            .finish_non_exhaustive()
     }
 }

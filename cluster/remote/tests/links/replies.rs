@@ -166,15 +166,13 @@ async fn reply_that_is_forwarded_in_a_remote_ask_is_not_safe_to_retry() {
 
 #[tokio::test]
 async fn repeatable_ask_without_its_own_reply_ends_at_once() {
-    let (a, _b, r) = pair().await;
-    let links = a.links.weak().upgrade().unwrap();
+    let (_a, _b, r) = pair().await;
     let (other, answer) = reply();
     let question = |_own: Reply<()>| Msg::Noted(other);
-    let request = treewarden_remote::repeatable::Repeatable::new(&links, question).unwrap();
+    let mut request = treewarden_remote::repeatable::Repeatable::new(question);
 
-    let asked = r.ask(request.attempt().unwrap());
-    let asked = asked.timeout(std::time::Duration::from_secs(20)).await;
-    assert_eq!(asked, Err(AskError::NoReply.into()));
+    let asked = soon(request.ask_remote(&r, Default::default())).await;
+    assert_eq!(asked.err(), Some(AskError::NoReply.into()));
     assert_eq!(soon(answer).await.unwrap(), Ok(vec![]));
 }
 

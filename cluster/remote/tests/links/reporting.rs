@@ -153,11 +153,9 @@ async fn forwarded_reply_of_an_abandoned_request_gets_no_reply() {
         const VERSION: u32 = 1;
     }
 
-    let a = Network::new().start("a", LinkConfig::default());
-    let links = a.links.weak().upgrade().unwrap();
     let (answered, answer) = oneshot::channel();
     let forwarded = Reply::from_fn(move |result| answered.send(result).unwrap());
-    drop(Repeatable::new(&links, |own| Both(own, forwarded)).unwrap());
+    drop(Repeatable::new(|own| Both(own, forwarded)));
     assert_eq!(soon(answer).await, Ok(Err(AskError::NoReply)));
 }
 

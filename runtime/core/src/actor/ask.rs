@@ -307,7 +307,7 @@ fn wait_for_room<M: Send + 'static>(
 }
 
 /// Drops a request that its mailbox has rejected, and returns the error of its ask.
-fn refused<M>(cell: &Cell<M>, rejected: Rejected<Envelope<M>>) -> AskError {
+fn refused<M: Send + 'static>(cell: &Cell<M>, rejected: Rejected<Envelope<M>>) -> AskError {
     match Stop::split(rejected) {
         (Stop::Closed, envelope) => {
             super::drain_refusal::note(&cell.core);
@@ -347,9 +347,9 @@ fn answer_probe<M: Send + 'static>(
 }
 
 /// Drops a request that was not queued.
-fn unsent<M>(envelope: Envelope<M>, error: AskError) -> AskError {
+fn unsent<M: Send + 'static>(envelope: Envelope<M>, error: AskError) -> AskError {
     // The ask returns its error directly. Any other reply in its message is a forwarded one.
-    scope::discarding_message(error, Carrier::Other, || drop(envelope));
+    envelope.give_up(error, Carrier::Other);
     error
 }
 
@@ -460,7 +460,7 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
     /// Ends an ask that blocks the restart of its target, and returns the error.
     #[cold]
     fn yield_to_restart(&mut self) -> AskError {
-        match self.give_up() {
+        match self.give_up(AskError::Dead) {
             Some(()) => AskError::Dead,
             // The request stays queued for the next incarnation, so a retry is not safe.
             None => AskError::Timeout,
@@ -472,22 +472,22 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
         if let Some(error) = self.more.as_ref().and_then(|more| more.failure) {
             return error;
         }
-        match self.give_up() {
+        match self.give_up(AskError::Expired) {
             // It never got into the mailbox.
             Some(()) => AskError::Expired,
             None => AskError::Timeout,
         }
     }
 
-    /// Ends the ask. Returns `Some` if the request was withdrawn before it was queued.
+    /// Ends the ask. Returns `Some` if the request was withdrawn with `error` before it was queued.
     #[cold]
-    fn give_up(&mut self) -> Option<()> {
+    fn give_up(&mut self, error: AskError) -> Option<()> {
         let answer = self.answer.take()?;
         let cell = &self.target.cell;
         if let Some(wait_key) = self.take_wait_key()
             && let Some(taken_back) = cell.queue.cancel_wait(&wait_key)
         {
-            unsent(taken_back, AskError::Expired);
+            unsent(taken_back, error);
             return Some(());
         }
         cell.discard_reply(answer);
@@ -497,7 +497,7 @@ impl<M: Send + 'static, T: Send + 'static, F> Ask<'_, M, T, F> {
     #[cold]
     #[inline(never)]
     fn drop_all(&mut self) {
-        self.give_up();
+        self.give_up(AskError::Expired);
         if let Some(timer) = self.more.as_mut().and_then(|more| more.timer.take()) {
             timer.recycle();
         }

@@ -157,7 +157,8 @@ impl<A: Actor> Context<A> {
     /// The context that was sent with the current message: deadline, criticality, request id and so
     /// on.
     pub fn message(&self) -> Option<&MessageContext> {
-        self.message.as_deref()
+        let context = self.message.as_deref();
+        context.filter(|context| !context.is_only_relay())
     }
 
     /// Stops this actor after the current message, with [`ExitReason::Normal`]. Queued messages

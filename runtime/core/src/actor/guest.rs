@@ -122,7 +122,7 @@ impl Guest {
         let inherited = travelling.context.as_ref();
         Self {
             id,
-            inherited: inherited.map(MessageContext::inherited_context),
+            inherited: inherited.and_then(MessageContext::inherited_context),
         }
     }
 
@@ -284,7 +284,7 @@ pub fn refuse<M>(error: AskError, message: M) {
 /// Drops a message that will not be handled, counts it as a dead letter and fails its ask. `path`
 /// returns the path of the intended recipient.
 #[cold]
-pub fn discard<M>(
+pub fn discard<M: Send + 'static>(
     system: &System,
     path: impl FnOnce() -> Arc<str>,
     message: M,
@@ -302,9 +302,15 @@ pub fn discard<M>(
     };
     system.dead_letters().record(reason, criticality, describe);
 
-    let error = reason.told_to_asker();
-    let carrier = scope::Carrier::of(travelling.is_request);
-    let drop_message = || scope::discarding_message(error, carrier, || drop(message));
+    give_up(reason.told_to_asker(), message, &travelling);
+}
+
+/// Like [`discard`], for a message that is no dead letter, because its sender can send it again.
+#[cold]
+pub fn give_up<M: Send + 'static>(error: AskError, message: M, travelling: &Travelling) {
+    let context = travelling.get().map(MessageContext::once_more);
+    let envelope = envelope(message, context, travelling.is_request);
+    let drop_message = || envelope.give_up(error, scope::Carrier::of(travelling.is_request));
     if let Err(payload) = catch_unwind(AssertUnwindSafe(drop_message)) {
         let panic = panics::describe(payload);
         tracing::error!(%panic, "the drop of a discarded message panicked");

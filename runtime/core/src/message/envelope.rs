@@ -8,7 +8,13 @@ use tracing::Span;
 use crate::{
     base::{criticality::Criticality, dead_letter_reason::DeadLetterReason},
     mailbox::MessageHeader,
-    message::{receipt::Receipt, scope, with_context::Scoped},
+    message::{
+        error::AskError,
+        receipt::Receipt,
+        relay::Relay,
+        scope::{self, Carrier},
+        with_context::Scoped,
+    },
 };
 
 /// The timeout of a handler's ask that has none; see [`MessageContext::deadline_of_ask`].
@@ -54,6 +60,19 @@ impl<M> Envelope<M> {
         // The context may be shared with asks that inherited it; then this makes a copy.
         self.header
             .change_context(|context| Arc::make_mut(context).discard_reason = Some(reason));
+    }
+}
+
+impl<M: Send + 'static> Envelope<M> {
+    /// Drops a message that no handler gets, and fails its asks with `error`. A request with a
+    /// [`Relay`] returns to its asker instead, if the cause is that its actor has stopped.
+    pub(crate) fn give_up(self, error: AskError, carrier: Carrier) {
+        let can_return = error == AskError::Dead && self.header.is_request();
+        let relay = self.header.get().and_then(|context| context.relay.as_ref());
+        match relay {
+            Some(relay) if can_return => relay.give_back(Box::new(self.message)),
+            _ => scope::discarding_message(error, carrier, || drop(self)),
+        }
     }
 }
 
@@ -104,6 +123,8 @@ pub struct MessageContext {
     sender: Sender,
     /// Notified of the message's outcome.
     receipt: Option<Receipt>,
+    /// Takes this request back if its actor stops before it is handled.
+    relay: Option<Arc<Relay>>,
     /// Set only on monitor and timer messages. Releases the reserved slot when the message is
     /// dequeued.
     pub(crate) reservation: Option<ReservationGuard>,
@@ -248,8 +269,24 @@ impl MessageContext {
     pub fn once_more(&self) -> Self {
         Self {
             sender: self.sender,
+            relay: self.relay.clone(),
             ..self.clone()
         }
+    }
+
+    /// Lets the request of an ask with this context return to `relay`.
+    #[doc(hidden)]
+    pub fn with_relay(mut self, relay: Arc<Relay>) -> Self {
+        self.relay = Some(relay);
+        self
+    }
+
+    /// Returns whether the context exists only to hold a relay, so the sender has given none.
+    pub(crate) fn is_only_relay(&self) -> bool {
+        self.relay.is_some()
+            && self.deadline.is_none()
+            && !self.had_deadline
+            && !self.describes_request()
     }
 
     /// Returns the tag of the receipt, if it has one of this type.
@@ -305,7 +342,7 @@ impl MessageContext {
     }
 
     /// Returns the context that the handler's asks and tasks inherit.
-    pub(crate) fn inherited_context(self: &Arc<Self>) -> Arc<Self> {
+    pub(crate) fn inherited_context(self: &Arc<Self>) -> Option<Arc<Self>> {
         thread_local! {
             /// Saves an allocation for each ask that has only a timeout.
             static AFTER_TIMEOUT: Arc<MessageContext> = Arc::new(MessageContext {
@@ -314,11 +351,14 @@ impl MessageContext {
             });
         }
 
-        match self.deadline {
-            Some(_) if !self.describes_request() => AFTER_TIMEOUT.with(Arc::clone),
-            None if self.receipt.is_none() => self.clone(),
-            _ => Arc::new(self.inheritable()),
+        if self.is_only_relay() {
+            return None;
         }
+        Some(match self.deadline {
+            Some(_) if !self.describes_request() => AFTER_TIMEOUT.with(Arc::clone),
+            None if self.receipt.is_none() && self.relay.is_none() => self.clone(),
+            _ => Arc::new(self.inheritable()),
+        })
     }
 
     /// Returns a copy without the receipt and the deadline, which apply only to this message. A
@@ -424,8 +464,8 @@ impl MessageContext {
 }
 
 impl Clone for MessageContext {
-    /// Copies the metadata. A reserved slot, a receipt and the flag for a waiting sender stay with
-    /// the original message.
+    /// Copies the metadata. A reserved slot, a receipt, a relay and the flag for a waiting sender
+    /// stay with the original message.
     fn clone(&self) -> Self {
         Self {
             deadline: self.deadline,
@@ -438,6 +478,7 @@ impl Clone for MessageContext {
             span: self.span.clone(),
             sender: Sender::Tells,
             receipt: None,
+            relay: None,
             reservation: None,
             discard_reason: None,
         }

@@ -171,17 +171,17 @@ pub fn intercept<R>(interceptor: Interceptor, decode: impl FnOnce() -> R) -> R {
     decode()
 }
 
-/// Runs `decode` for an ask of this process, or for a link. The replies that it imports are
+/// Runs `decode` for a link. The replies that it imports are
 /// [abandoned](Reply::is_abandoned) once `asker` is dropped.
 #[doc(hidden)]
-pub fn with_asker<R>(asker: Option<&Arc<()>>, decode: impl FnOnce() -> R) -> R {
+pub fn with_asker<R>(asker: &Arc<()>, decode: impl FnOnce() -> R) -> R {
     struct Restore(Option<Weak<()>>);
     impl Drop for Restore {
         fn drop(&mut self) {
             ASKER.replace(self.0.take());
         }
     }
-    let _restore = Restore(ASKER.replace(asker.map(Arc::downgrade)));
+    let _restore = Restore(ASKER.replace(Some(Arc::downgrade(asker))));
     decode()
 }
 

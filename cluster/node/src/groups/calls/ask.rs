@@ -10,13 +10,16 @@ use std::{
 use tokio::time::Instant;
 use treewarden_runtime::{
     AskError, MessageContext, Reply, RoutedAskError,
-    plumbing::routing::{self, AskTerms},
+    plumbing::{
+        relay::Erased,
+        routing::{self, AskTerms},
+    },
 };
 
-use super::{ActorHandle, Route, keyed};
+use super::{ActorHandle, Route, named::Unchanged};
 use crate::{
     groups::router::WithMemberErrors,
-    remote::{RemoteAskError, RemoteMessage},
+    remote::{RemoteAskError, RemoteMessage, repeatable::Repeatable},
 };
 
 /// The box lets all methods of a client that have the same reply type share their compiled code.
@@ -54,8 +57,15 @@ impl<M: RemoteMessage> ActorHandle<M> {
 
         match &self.0 {
             Route::Actor(actor) => Box::pin(actor.ask_with(terms, question)),
-            Route::Name(named) => Box::pin(named.ask(terms, question, |_, _| {}, |_| {})),
-            Route::Key(key) => Box::pin(keyed::ask(&**key, terms, question)),
+            Route::Name(named) => Box::pin(async move {
+                let request = Repeatable::new(question);
+                named.ask(terms, request, Unchanged).await.map(unerase)
+            }),
+            Route::Key(key) => {
+                Box::pin(
+                    async move { key.ask(terms, Repeatable::new(question)).await.map(unerase) },
+                )
+            }
             Route::Router(router) => Box::pin(async move {
                 let answer = routing::ask(router, None, terms, question).await;
                 answer.map_err(|error| match error {
@@ -70,6 +80,10 @@ impl<M: RemoteMessage> ActorHandle<M> {
             }),
         }
     }
+}
+
+fn unerase<T: 'static>(answer: Erased) -> T {
+    *answer.downcast().expect("the reply has boxed a `T`")
 }
 
 /// The future of [`ActorHandle::ask`]. Nothing is sent before it is first polled.

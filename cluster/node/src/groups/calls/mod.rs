@@ -105,7 +105,8 @@ impl ClusterGroups {
     /// to the next holder. An ask that may have been handled is never repeated, and
     /// [`is_safe_to_retry`](crate::remote::RemoteAskError::is_safe_to_retry) is false for its error.
     ///
-    /// To make that second attempt possible, an ask is encoded even if the holder is on this node.
+    /// A holder on this node gets each message without encoding, as through an `ActorRef`. An ask
+    /// that its handler refuses is therefore not repeated.
     ///
     /// # Examples
     ///

@@ -319,7 +319,7 @@ impl<M: RemoteMessage> Actors<M> {
         drop(state);
         let context = call.travelling.get();
         if departure.is_some_and(|it| it.takes_from_backlog(&call.message, context, call.is_ask)) {
-            return guest::refuse(AskError::Dead, call.message);
+            return guest::give_up(AskError::Dead, call.message, &call.travelling);
         }
 
         self.settings.count_dead_letter(reason);

@@ -28,6 +28,14 @@ fn call_that_races_with_a_stop_reaches_the_next_actor() {
 }
 
 #[test]
+fn ask_to_a_key_of_the_same_node_is_not_encoded() {
+    let mut game = Game::alone(|keyed| keyed);
+    game.on(0, async |rooms| {
+        assert_eq!(rooms.of("a").ask(Msg::LocateUnencodable).await, Ok(0));
+    });
+}
+
+#[test]
 fn crash_in_a_drain_loses_no_queued_tell() {
     let mut game = Game::alone(|keyed| keyed);
     game.on(0, async |rooms| {

@@ -93,6 +93,9 @@ enum Msg {
     LastNote(u32),
     /// Answers, and stops the room after this time.
     LastAsk(Duration, Reply<usize>),
+    /// Like `Locate`, but its encoding fails.
+    #[serde(skip)]
+    LocateUnencodable(Reply<usize>),
 }
 
 impl RemoteMessage for Msg {
@@ -218,7 +221,7 @@ impl Actor for Room {
                     self.note(RETURNED, number);
                 }
             }
-            Msg::Locate(reply) => reply.send(self.machine),
+            Msg::Locate(reply) | Msg::LocateUnencodable(reply) => reply.send(self.machine),
             Msg::Myself(reply) => reply.send(cx.myself().into()),
             Msg::Sleep(time) => sleep(time).await,
             Msg::Defer(time, reply) => drop(cx.send_after(time, Msg::Locate(reply))),

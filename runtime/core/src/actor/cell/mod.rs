@@ -321,7 +321,9 @@ impl<M> Cell<M> {
                 context: context.cloned(),
             });
     }
+}
 
+impl<M: Send + 'static> Cell<M> {
     /// Drops a message that will not be handled, counts it as a dead letter and fails its ask.
     #[cold]
     pub(crate) fn discard(&self, envelope: Envelope<M>, reason: DeadLetterReason) {
@@ -330,9 +332,7 @@ impl<M> Cell<M> {
         let carrier = Carrier::of(envelope.header.is_request());
 
         // The drop of a message is the user's code.
-        let dropped = catch_unwind(AssertUnwindSafe(|| {
-            scope::discarding_message(error, carrier, || drop(envelope));
-        }));
+        let dropped = catch_unwind(AssertUnwindSafe(|| envelope.give_up(error, carrier)));
         if let Err(payload) = dropped {
             let panic = crate::failure::panics::describe(payload);
             tracing::error!(path = %self.core.path(), %panic, "the drop of a discarded message panicked");
@@ -449,10 +449,7 @@ impl<M> Cell<M> {
         self: &Arc<Self>,
         envelope: Envelope<M>,
         waker: &Waker,
-    ) -> Result<Joined, Rejected<Envelope<M>>>
-    where
-        M: Send + 'static,
-    {
+    ) -> Result<Joined, Rejected<Envelope<M>>> {
         match self.queue.join_wait(envelope, waker) {
             Ok(Joined::Waiting(key)) if key.is_unwatched() => {
                 self.core.system.deadlock_detector().watch(self);
@@ -482,7 +479,9 @@ impl<M> Cell<M> {
             },
         }
     }
+}
 
+impl<M> Cell<M> {
     /// Opens the mailbox for a new incarnation, unless a drain was requested before its first poll.
     fn open(&self) {
         if !self.core.is_draining() {

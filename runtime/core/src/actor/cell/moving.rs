@@ -13,7 +13,7 @@ use crate::{
     message::{
         envelope::{Envelope, MessageContext},
         error::AskError,
-        scope::{self, Carrier},
+        scope::Carrier,
     },
 };
 
@@ -142,7 +142,7 @@ impl<M: Send + 'static> Cell<M> {
             return Some(envelope);
         }
         let carrier = Carrier::of(is_request);
-        let discard = || scope::discarding_message(AskError::Dead, carrier, || drop(envelope));
+        let discard = || envelope.give_up(AskError::Dead, carrier);
         if let Err(panic) = contain(discard) {
             self.core.path().blame(panic);
         }

@@ -312,7 +312,7 @@ pub(super) fn admit<A: Actor>(
     // Release any reserved slot for the next message. Most messages with a reservation have no
     // other metadata.
     let context = header.take().and_then(MessageContext::without_reservation);
-    *inherited = context.as_ref().map(MessageContext::inherited_context);
+    *inherited = context.as_ref().and_then(MessageContext::inherited_context);
     cx.message = context;
     Ok(())
 }

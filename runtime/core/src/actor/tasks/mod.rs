@@ -157,7 +157,10 @@ impl<A: Actor> Context<A> {
     ) {
         let place = self.free_place().await;
         let waiter = place.tasks().next_waiter(self.cell.address());
-        let context = self.message.as_ref().map(MessageContext::inherited_context);
+        let context = self
+            .message
+            .as_ref()
+            .and_then(MessageContext::inherited_context);
         let run = move || {
             if let Some(context) = &context {
                 scope::inherit(context);
@@ -230,7 +233,10 @@ impl<A: Actor> Context<A> {
         };
 
         // The task is part of the current request, so its asks inherit the message's context.
-        let context = self.message.as_ref().map(MessageContext::inherited_context);
+        let context = self
+            .message
+            .as_ref()
+            .and_then(MessageContext::inherited_context);
         // The task can be aborted at any time. `Contained` and `Caught` then drop the user's
         // values, and report a panic of their destructors against this actor.
         let owner = Arc::downgrade(&self.cell);

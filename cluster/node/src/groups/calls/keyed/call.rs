@@ -31,7 +31,7 @@ pub struct KeyedCall<M> {
     /// How long the caller of an ask waits at most.
     #[serde(skip)]
     pub(super) timeout: Option<Duration>,
-    /// The replies of a decoded message.
+    /// The replies of the message, unless it is a local tell.
     #[serde(skip)]
     pub replies: Weak<OpenReplies>,
 }
@@ -40,20 +40,6 @@ impl<M> KeyedCall<M> {
     /// Returns whether this is an ask. A mailbox cannot tell that for a message from another node.
     pub fn is_ask(&self) -> bool {
         self.timeout.is_some() || self.ask != NO_ASK
-    }
-
-    /// Deducts the time that an ask has spent waiting for a host from its timeout.
-    pub(super) fn shorten_timeout(&mut self, deadline: Instant) {
-        let Some(timeout) = &mut self.timeout else {
-            return;
-        };
-        *timeout = deadline.saturating_duration_since(Instant::now());
-
-        // A local host gets this message without decoding it again.
-        let replies = self.replies.upgrade();
-        if let Some(replies) = replies.filter(|replies| replies.ask.get().is_some()) {
-            replies.end_by(deadline);
-        }
     }
 }
 
@@ -69,7 +55,8 @@ const NO_MESSAGE: u32 = u32::MAX;
 /// The number of a tell, and of an ask with a timeout.
 pub(super) const NO_ASK: u64 = 0;
 
-/// Exists until all replies of one message have been sent or dropped.
+/// Exists until all replies of a decoded message have been sent or dropped, or until the attempt of a
+/// local ask has ended.
 #[derive(Debug, Default)]
 pub struct OpenReplies {
     /// The number of the ask, if the message has no other reply.
@@ -82,6 +69,14 @@ pub struct OpenReplies {
 }
 
 impl OpenReplies {
+    /// Creates the replies of a local ask.
+    pub(super) fn until(deadline: Option<Instant>) -> Self {
+        Self {
+            deadline: Mutex::new(deadline),
+            ..Self::default()
+        }
+    }
+
     /// Records that the caller no longer waits, if `is_dropped` accepts the number of its ask.
     pub fn abandon_if(&self, is_dropped: impl FnOnce(&u64) -> bool) {
         if self.ask.get().is_some_and(is_dropped) {

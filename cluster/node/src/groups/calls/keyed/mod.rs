@@ -23,7 +23,7 @@ use super::{ActorHandle, Route, WaitLimits, named::Named};
 use crate::{groups::ClusterGroups, remote::RemoteMessage};
 
 pub use self::call::{KeyedCall, OpenReplies};
-pub(super) use self::route::{KeyRoute, ask};
+pub(super) use self::route::KeyRoute;
 
 /// The number of buckets of a keyed set. It is part of the wire format.
 pub const BUCKETS: usize = 128;

@@ -1,7 +1,6 @@
 //! The route to one key, which sends its tells and asks through the key's bucket.
 
 use std::{
-    any::Any,
     pin::{Pin, pin},
     sync::{
         Arc, Weak,
@@ -12,31 +11,28 @@ use std::{
 use tokio::time::Instant;
 use treewarden_base::random::fresh_seed;
 use treewarden_runtime::{
-    AskError, MessageContext, Reply,
+    AskError, MessageContext,
+    plumbing::relay::{AttemptGuard, Erased},
     plumbing::routing::AskTerms,
     plumbing::waits::{Describe, Reporting, Subject},
 };
 
 use super::{
     DroppedAsk, Turn,
-    call::{KeyedCall, NO_ASK, TIMEOUT_MAX},
+    call::{KeyedCall, NO_ASK, OpenReplies, TIMEOUT_MAX},
     dropped_ask_target, full_name, shortened, turn_target,
 };
 use crate::{
     groups::{
         ClusterGroups, ClusterRef, ClusterTellError,
-        calls::{
-            ask::Question,
-            named::{Call, Named, deadline_of},
-        },
+        calls::named::{Attempts, Call, Named},
         cycles::{CallWait, Party},
     },
     membership::NodeId,
-    remote::{RemoteAskError, RemoteMessage, RemoteTellError},
+    remote::{RemoteAskError, RemoteMessage, RemoteRef, RemoteTellError, repeatable::Repeatable},
 };
 
 type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
-type Answer = Box<dyn Any + Send>;
 
 /// The route to one key. As a trait, it is compiled only for the message types that have keys.
 pub(in crate::groups::calls) trait KeyRoute<M>: Send + Sync {
@@ -46,28 +42,11 @@ pub(in crate::groups::calls) trait KeyRoute<M>: Send + Sync {
     fn describe(&self) -> Arc<str>;
     fn tell(&self, message: M) -> Boxed<'_, Result<(), ClusterTellError<M>>>;
     fn try_tell(&self, message: M) -> Result<(), ClusterTellError<M>>;
-    fn ask_any<'a>(
-        &'a self,
+    fn ask(
+        &self,
         terms: AskTerms,
-        question: Question<'a, M, Answer>,
-    ) -> Boxed<'a, Result<Answer, RemoteAskError>>;
-}
-
-/// Asks the actor of a key. The answer passes through a box, because a trait object has no generic
-/// methods.
-pub(in crate::groups::calls) async fn ask<M: 'static, T: Send + 'static>(
-    route: &dyn KeyRoute<M>,
-    terms: AskTerms,
-    question: Question<'_, M, T>,
-) -> Result<T, RemoteAskError> {
-    let question = Box::new(|reply: Reply<Answer>| {
-        question(Reply::from_fn(move |answer| match answer {
-            Ok(answer) => reply.send(Box::new(answer)),
-            Err(error) => reply.refuse(error),
-        }))
-    });
-    let answer = route.ask_any(terms, question).await?;
-    Ok(*answer.downcast().expect("the reply has boxed a `T`"))
+        request: Repeatable<M>,
+    ) -> Boxed<'_, Result<Erased, RemoteAskError>>;
 }
 
 pub(super) struct OfKey<M> {
@@ -193,41 +172,25 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
         told.map_err(|error| self.tell_error(error))
     }
 
-    fn ask_any<'a>(
-        &'a self,
+    fn ask(
+        &self,
         terms: AskTerms,
-        question: Question<'a, M, Answer>,
-    ) -> Boxed<'a, Result<Answer, RemoteAskError>> {
+        request: Repeatable<M>,
+    ) -> Boxed<'_, Result<Erased, RemoteAskError>> {
         Box::pin(async move {
             // Also in a move: the key's next actor starts only after this one has stopped.
             if self.bucket.groups.is_own_key(&self.name, &self.key) {
                 return Err(AskError::SelfAsk.into());
             }
 
-            // A timeout that cannot be encoded counts as none, so that the ask gets a number.
-            let timeout = deadline_of(&terms).map(|deadline| deadline - Instant::now());
-            let timeout = timeout.filter(|timeout| *timeout <= TIMEOUT_MAX);
-            let ask = timeout.map_or_else(|| fresh_seed().max(NO_ASK + 1), |_| NO_ASK);
-            let question = Box::new(move |reply| KeyedCall {
-                timeout,
-                ask,
-                ..self.call(Some(question(reply)))
-            });
-
             let mut waiting = Waiting {
                 route: self,
-                ask,
+                ask: NO_ASK,
                 ingress: None,
             };
-            let note_holder = |ingress: &ClusterRef<KeyedCall<M>>| {
-                waiting.ingress = (ask != NO_ASK).then(|| ingress.clone());
-            };
             let answer = {
-                let asking =
-                    pin!(
-                        self.bucket
-                            .ask(terms, question, KeyedCall::shorten_timeout, note_holder)
-                    );
+                let request = request.map(|message| self.call(Some(message)));
+                let asking = pin!(self.bucket.ask(terms, request, &mut waiting));
                 Reporting::new(asking, self).await
             };
             waiting.ingress = None;
@@ -241,27 +204,65 @@ impl<M: RemoteMessage> KeyRoute<M> for OfKey<M> {
     }
 }
 
-/// Notifies the host if an ask without a timeout is dropped. Its reply would otherwise keep the actor
-/// from stopping forever.
+/// Lets the host of a key know how long the caller of an ask waits. The reply would otherwise keep
+/// the actor from stopping forever.
 struct Waiting<'a, M: RemoteMessage> {
     route: &'a OfKey<M>,
+    /// The number of the ask in the last attempt.
     ask: u64,
     /// The receiver of the last attempt, while a drop needs a notice.
-    ingress: Option<ClusterRef<KeyedCall<M>>>,
+    ingress: Option<RemoteRef<KeyedCall<M>>>,
+}
+
+impl<M: RemoteMessage> Attempts<KeyedCall<M>> for &mut Waiting<'_, M> {
+    fn prepare(
+        &mut self,
+        call: &mut KeyedCall<M>,
+        ingress: &ClusterRef<KeyedCall<M>>,
+        deadline: Option<Instant>,
+    ) -> Option<AttemptGuard> {
+        // A timeout that cannot be encoded counts as none, so that the ask gets a number.
+        let timeout = deadline.map(|deadline| deadline - Instant::now());
+        call.timeout = timeout.filter(|timeout| *timeout <= TIMEOUT_MAX);
+        self.ask = match call.timeout {
+            Some(_) => NO_ASK,
+            None => fresh_seed().max(NO_ASK + 1),
+        };
+        call.ask = self.ask;
+
+        match ingress {
+            // Another node tracks the replies that it decodes.
+            ClusterRef::Remote(ingress) => {
+                self.ingress = (self.ask != NO_ASK).then(|| ingress.clone());
+                None
+            }
+            // A local host needs no notice, because the end of the attempt drops the replies.
+            ClusterRef::Local(_) => {
+                self.ingress = None;
+                let replies = Arc::new(OpenReplies::until(deadline));
+                call.replies = Arc::downgrade(&replies);
+                Some(replies)
+            }
+        }
+    }
+
+    fn restore(&self, returned: Erased) -> Option<KeyedCall<M>> {
+        // The ingress actor returns the whole call, and the actor of the key only its message.
+        match returned.downcast() {
+            Ok(call) => Some(*call),
+            Err(message) => Some(self.route.call(Some(*message.downcast().ok()?))),
+        }
+    }
 }
 
 impl<M: RemoteMessage> Waiting<'_, M> {
-    /// Sends the notice to the host of `ingress`, which receives it until its handover has ended.
-    fn notify_host(&self, ingress: &ClusterRef<KeyedCall<M>>) {
+    /// Sends the notice to a host, which receives it until its handover has ended.
+    fn notify_host(&self, node: &NodeId) {
         let groups = &self.route.bucket.groups;
         let Some(links) = groups.directory.links() else {
             return;
         };
-        let node = match ingress {
-            ClusterRef::Local(_) => links.id(),
-            ClusterRef::Remote(ingress) => ingress.node().clone(),
-        };
-        let host = links.remote::<DroppedAsk>(&node, &dropped_ask_target(&self.route.name));
+        let host = links.remote::<DroppedAsk>(node, &dropped_ask_target(&self.route.name));
         let notice = DroppedAsk {
             key: self.route.key.to_string(),
             ask: self.ask,
@@ -274,14 +275,12 @@ impl<M: RemoteMessage> Waiting<'_, M> {
 
 impl<M: RemoteMessage> Drop for Waiting<'_, M> {
     fn drop(&mut self) {
-        let Some(ingress) = self.ingress.take() else {
+        let Some(ingress) = self.ingress.take().filter(RemoteRef::is_connected) else {
             return;
         };
-        if matches!(&ingress, ClusterRef::Remote(ingress) if !ingress.is_connected()) {
-            return;
-        }
-        if self.route.bucket.running_holder(Call::Tell).as_ref() != Some(&ingress) {
-            return self.notify_host(&ingress);
+        let holder = self.route.bucket.running_holder(Call::Tell);
+        if !matches!(holder, Some(ClusterRef::Remote(holder)) if holder == ingress) {
+            return self.notify_host(ingress.node());
         }
 
         // The notice takes the way of the ask, so it cannot arrive first. A drop cannot wait for

@@ -24,6 +24,7 @@ use treewarden_runtime::{
     plumbing::routing::{AskTerms, hash_of},
 };
 
+pub(super) use self::sending::{Attempts, Unchanged};
 use self::waiting::Search;
 use crate::{
     groups::{Address, ClusterGroups, ClusterRef, Found, local::LocalAsks},

@@ -3,13 +3,51 @@
 use std::sync::Arc;
 
 use tokio::{task::yield_now, time::Instant};
-use treewarden_runtime::{AskError, TellError, plumbing::routing::AskTerms, wire};
+use treewarden_runtime::{
+    AskError, TellError,
+    plumbing::{
+        relay::{AttemptGuard, Erased},
+        routing::AskTerms,
+    },
+};
 
 use super::{Call, Named, deadline_of, waiting::NoHolder};
 use crate::{
-    groups::{ClusterRef, ClusterTellError, calls::ask::Question, local::LocalAsks},
+    groups::{ClusterRef, ClusterTellError, local::LocalAsks},
     remote::{OpenRefusal, RemoteAskError, RemoteMessage, RemoteTellError, repeatable::Repeatable},
 };
+
+/// What the route of an ask adds to each attempt.
+pub(in crate::groups::calls) trait Attempts<M> {
+    /// Updates the message for an attempt with `holder`. The result lives until that attempt ends.
+    fn prepare(
+        &mut self,
+        message: &mut M,
+        holder: &ClusterRef<M>,
+        deadline: Option<Instant>,
+    ) -> Option<AttemptGuard>;
+
+    /// Rebuilds the message from what a stopped actor has returned.
+    fn restore(&self, returned: Erased) -> Option<M>;
+}
+
+/// The attempts of an ask whose message goes to the holder as it is.
+pub(in crate::groups::calls) struct Unchanged;
+
+impl<M: 'static> Attempts<M> for Unchanged {
+    fn prepare(
+        &mut self,
+        _: &mut M,
+        _: &ClusterRef<M>,
+        _: Option<Instant>,
+    ) -> Option<AttemptGuard> {
+        None
+    }
+
+    fn restore(&self, returned: Erased) -> Option<M> {
+        Some(*returned.downcast().ok()?)
+    }
+}
 
 impl<M: RemoteMessage> Named<M> {
     pub(in crate::groups::calls) async fn tell(
@@ -58,16 +96,12 @@ impl<M: RemoteMessage> Named<M> {
 
     /// Asks the holder of the name. If the holder has not handled the request because it has
     /// stopped or has no link, waits for a holder again and repeats the request.
-    ///
-    /// If the ask has a deadline, `note_deadline` gets it with the message of each attempt.
-    /// `note_holder` gets the receiver of each attempt.
-    pub(in crate::groups::calls) async fn ask<T: Send + 'static>(
+    pub(in crate::groups::calls) async fn ask(
         self: &Arc<Self>,
         terms: AskTerms,
-        question: Question<'_, M, T>,
-        note_deadline: fn(&mut M, Instant),
-        mut note_holder: impl FnMut(&ClusterRef<M>),
-    ) -> Result<T, RemoteAskError> {
+        mut request: Repeatable<M>,
+        mut attempts: impl Attempts<M>,
+    ) -> Result<Erased, RemoteAskError> {
         // A leave waits for this ask, unless that wait has already begun.
         let _pending = self.groups.directory.asks_by_name.try_read();
 
@@ -76,16 +110,9 @@ impl<M: RemoteMessage> Named<M> {
         let own_deadline = deadline_of(&terms);
         let next_deadline = || own_deadline.unwrap_or_else(|| Instant::now() + self.wait_time);
         let mut deadline = next_deadline();
-        let links = self
-            .groups
-            .directory
-            .links()
-            .ok_or(RemoteAskError::ShutDown)?;
-
-        // An attempt consumes its message, so the request is encoded once and decoded for each
-        // attempt. The links are needed only for that, and a waiting call must not keep them alive.
-        let request = Repeatable::new(&links, question)?;
-        drop(links);
+        if self.groups.directory.links().is_none() {
+            return Err(RemoteAskError::ShutDown);
+        }
 
         loop {
             let holder = self.wait_for_holder(deadline, Call::Ask).await;
@@ -101,34 +128,32 @@ impl<M: RemoteMessage> Named<M> {
             }
 
             let incarnation = holder.incarnation();
-
-            // A local handler can tell when this attempt ends. That says nothing about other askers.
-            let asker = (holder.actor.is_local() && request.can_repeat()).then(Arc::default);
-            let attempt = wire::with_asker(asker.as_ref(), || request.attempt())?;
-            let attempt = move |reply| {
-                let mut message = attempt(reply);
-                if let Some(deadline) = own_deadline {
-                    note_deadline(&mut message, deadline);
-                }
-                message
-            };
-
-            note_holder(&holder.actor);
+            let message = request
+                .message_mut()
+                .expect("a repeatable request has its message");
+            let guard = attempts.prepare(message, &holder.actor, own_deadline);
 
             // A holder that hands over waits for the asks that it has accepted.
             let pending = holder.asks.clone().map(LocalAsks::begin);
-            let answer = holder.actor.ask_with(terms.clone(), attempt).await;
-            drop((pending, asker));
+            let answer = match &holder.actor {
+                ClusterRef::Local(actor) => request.ask_local(actor, terms.clone(), guard).await,
+                // The box keeps the future of a local ask small.
+                ClusterRef::Remote(actor) => {
+                    Box::pin(request.ask_remote(actor, terms.clone())).await
+                }
+            };
+            drop(pending);
             let error = match answer {
                 Ok(answer) => return Ok(answer),
                 Err(error) => error,
             };
             deadline = next_deadline();
+            if !request.can_repeat(|returned| attempts.restore(returned)) {
+                return Err(error);
+            }
 
-            // The request was not sent, and `wait_for_holder` waits for the link. A request cannot
-            // be repeated if it carries the replies of other askers, because they have already
-            // received the failure.
-            if error == RemoteAskError::NotConnected && request.can_repeat() {
+            // The request was not sent, and `wait_for_holder` waits for the link.
+            if error == RemoteAskError::NotConnected {
                 continue;
             }
 
@@ -144,7 +169,6 @@ impl<M: RemoteMessage> Named<M> {
             // While the stopped holder still has the name, a repeat would go to it again.
             let has_restarted = || holder.incarnation() != incarnation;
             let is_repeated = has_stopped
-                && request.can_repeat()
                 && self
                     .is_replaced(&holder, Call::Ask, deadline, has_restarted)
                     .await;
