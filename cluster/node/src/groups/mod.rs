@@ -31,7 +31,7 @@
 // | `replica/` | The replicated directory as a sans-I/O state machine, with its tests and fuzzer |
 // | `task` | The driver of the replica |
 // | `directory/`, `local` | The node's shared state and `ClusterGroups`; the local actors in it |
-// | `subscription`, `snapshot`, `watch` | Following all changes, a list, or one lookup |
+// | `subscription`, `snapshot`, `watch`, `recent` | Following all changes, a list, one lookup, or a group |
 // | `reference`, `ask` | `ClusterRef` and its asks |
 // | `calls/` | `ActorHandle`, and calls by name and by key |
 // | `router/`, `route_error` | Group routers and their errors |
@@ -48,6 +48,7 @@ pub(crate) mod drain;
 mod entry;
 mod local;
 pub(crate) mod marks;
+mod recent;
 mod reference;
 mod replica;
 mod route_error;

@@ -1,6 +1,6 @@
 //! [`Watch`], which signals that one lookup may have another result.
 //!
-//! Routers and calls by name use it instead of a subscription, so that a change of the directory
+//! Calls by name use it instead of a subscription, so that a change of the directory
 //! costs nothing for those that it does not concern.
 
 use std::sync::{Arc, Mutex};
@@ -105,12 +105,6 @@ impl Watch {
     /// Waits for a change since the last call. Returns `None` after the node has stopped.
     pub(super) async fn changed(&mut self) -> Option<()> {
         self.changed.changed().await.ok()
-    }
-
-    /// Returns whether there was a change since the last call, or the node has stopped.
-    pub(super) fn take_change(&mut self) -> bool {
-        let is_closed = self.changed.has_changed().is_err();
-        is_closed || self.changed.borrow_and_update().has_changed()
     }
 }
 

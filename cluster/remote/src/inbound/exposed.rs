@@ -200,14 +200,20 @@ impl Exposures {
 
     /// Returns whether one of `names`, or with `None` any name, has a [`Backlog`] for `actor`.
     pub(crate) fn has_backlog(&self, actor: ActorId, names: Option<&[String]>) -> bool {
-        let is_listed = |name: &str| names.is_none_or(|names| names.iter().any(|own| own == name));
-
         // The backlog of a withdrawn name stays with its actor until another one takes the name.
         let has_passed = |name: &str| self.find(name).is_some_and(|holder| holder.id() != actor);
 
-        self.names_with_backlog()
+        // Many actors can drain at once, so each looks up only its own names.
+        let Some(names) = names else {
+            return self
+                .names_with_backlog()
+                .iter()
+                .any(|name| !has_passed(name));
+        };
+        let is_behind = |name: &str| self.backlogs.locked().contains_key(name);
+        names
             .iter()
-            .any(|name| is_listed(name) && !has_passed(name))
+            .any(|name| is_behind(name) && !has_passed(name))
     }
 
     /// Exposes `target` as `name`. A name is free again once its actor is gone.

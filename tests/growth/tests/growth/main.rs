@@ -5,6 +5,7 @@
 
 mod actors;
 mod children;
+mod groups;
 mod members;
 mod meter;
 mod routing;

@@ -43,7 +43,7 @@ pub(crate) use linear;
 pub(crate) fn superlinear_functions(test: &str, scenario: impl AsyncFn(usize)) -> Vec<String> {
     if let Ok(size) = std::env::var(SIZE) {
         let mut runtime = Builder::new_current_thread();
-        let runtime = runtime.enable_time().start_paused(true).build().unwrap();
+        let runtime = runtime.enable_all().start_paused(true).build().unwrap();
         runtime.block_on(scenario(size.parse().expect("the size is a number")));
         return Vec::new();
     }

@@ -303,6 +303,11 @@ impl ClusterGroups {
         self.directory.locked().replica.zone().to_owned()
     }
 
+    /// Returns the entry of an actor in a group, if it is a member.
+    pub(in crate::groups) fn member(&self, group: &str, address: &Address) -> Option<Found> {
+        self.directory.locked().replica.member(group, address)
+    }
+
     /// Returns whether the actor's node has announced that the actor is draining or stopped.
     pub(crate) fn is_stopped(&self, Address { node, target }: &Address) -> bool {
         let replica = &self.directory.locked().replica;

@@ -20,6 +20,7 @@ use super::{
     entry::{Address, CLAIMED_BY_SINGLETON, GroupError},
     local::{Local, LocalActor, Targets},
     marks,
+    recent::RecentChanges,
     replica::Replica,
     subscription::{Subscribers, is_bookkeeping},
     watch::Watches,
@@ -38,6 +39,7 @@ pub(crate) struct Directory {
     /// Increases whenever the result of a lookup may have changed.
     generation: AtomicU64,
     pub(super) watches: Watches,
+    pub(super) recent: RecentChanges,
     pub(super) hints: Hints,
     /// Each ask by name or key holds a read lock through all its attempts.
     pub(crate) asks_by_name: RwLock<()>,
@@ -139,6 +141,7 @@ impl Directory {
             wake: Notify::new(),
             generation: AtomicU64::new(0),
             watches: Watches::new(),
+            recent: RecentChanges::default(),
             hints: Hints::default(),
             asks_by_name: RwLock::default(),
             system: system.clone(),
@@ -164,10 +167,11 @@ impl Directory {
 
         // Changes are published under the lock to preserve their order. Sending never waits.
         if !changes.is_empty() {
-            // A reader that sees the new generation must find its watch signaled.
-            changes
-                .iter()
-                .for_each(|change| self.watches.signal(change));
+            // A reader that sees the new generation must find the changes, and its watch signaled.
+            for change in &changes {
+                self.recent.note(change);
+                self.watches.signal(change);
+            }
             self.generation.fetch_add(1, Ordering::Release);
 
             let entries = state.replica.entry_count();
@@ -245,6 +249,7 @@ impl Directory {
 
     /// Records that the results of lookups may have changed.
     pub(super) fn touch(&self) {
+        self.recent.invalidate();
         self.watches.signal_all();
         self.generation.fetch_add(1, Ordering::Release);
     }

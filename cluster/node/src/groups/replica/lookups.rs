@@ -22,6 +22,16 @@ impl Replica {
         all
     }
 
+    /// Returns one member of a group.
+    pub(in crate::groups) fn member(
+        &self,
+        group: &str,
+        Address { node, target }: &Address,
+    ) -> Option<Found> {
+        let is_member = self.is_in_group(group, node, target);
+        is_member.then(|| self.found(node, target))
+    }
+
     /// Returns the members of a group that are on one node.
     pub(crate) fn members_on(&self, group: &str, node: &NodeId) -> Vec<Address> {
         let entries = self.entries_of(node).into_iter();

@@ -51,7 +51,7 @@ impl GroupRouterBuilder {
     /// Creates the router. It tracks the members of the group.
     pub fn build<M: RemoteMessage>(self) -> GroupRouter<M> {
         let balancer = Balancer::new(self.routing, self.ejection, self.seed);
-        let members = Members::new(&self.groups, &self.group);
+        let members = Members::new();
         GroupRouter {
             inner: Arc::new(Inner {
                 groups: self.groups,

@@ -28,6 +28,8 @@ pub struct Member<M> {
     identity: u64,
     /// Whether its node takes work, and the actor is not known to be out of reach or stopped.
     pub(super) is_open: bool,
+    /// Whether the link to its node has failed, although it would otherwise be open.
+    pub(super) has_broken_link: bool,
     /// Whether it is in this node's zone.
     is_near: bool,
     pub(super) measured: Arc<Measured>,
@@ -38,6 +40,7 @@ impl<M: Send + 'static> Member<M> {
     pub(super) fn new(
         found: Found,
         reference: ClusterRef<M>,
+        is_open: bool,
         zone: &str,
         measured: Option<Arc<Measured>>,
     ) -> Self {
@@ -45,35 +48,29 @@ impl<M: Send + 'static> Member<M> {
             ClusterRef::Local(actor) => Some(Worker::new(actor.clone())),
             ClusterRef::Remote(_) => None,
         };
+        let has_broken_link =
+            is_open && matches!(&reference, ClusterRef::Remote(actor) if actor.redial_if_broken());
         Self {
             reference,
             local,
             identity: hash_of(&found.address),
-            is_open: found.takes_work(),
+            is_open,
+            has_broken_link,
             is_near: !zone.is_empty() && found.zone == zone,
             measured: measured.unwrap_or_default(),
             address: found.address,
         }
     }
-
-    pub(super) fn is_remote(&self) -> bool {
-        matches!(self.reference, ClusterRef::Remote(_))
-    }
 }
 
-/// Closes the members whose link has failed, because a tell would be queued for a dial that may fail
-/// too. Membership needs seconds to report a dead node. If no other member is left, they stay open.
-pub(super) fn avoid_broken_links<M: RemoteMessage>(members: &mut [Member<M>]) {
-    let is_broken = |member: &Member<M>| match &member.reference {
-        ClusterRef::Remote(actor) => member.is_open && actor.redial_if_broken(),
-        ClusterRef::Local(_) => false,
-    };
-    let are_broken: Vec<_> = members.iter().map(is_broken).collect();
-
-    let mut all = members.iter().zip(&are_broken);
-    if all.any(|(member, is_broken)| !is_broken && member.is_available()) {
-        for (member, is_broken) in members.iter_mut().zip(are_broken) {
-            member.is_open &= !is_broken;
+impl<M> Clone for Member<M> {
+    fn clone(&self) -> Self {
+        Self {
+            address: self.address.clone(),
+            reference: self.reference.clone(),
+            local: self.local.clone(),
+            measured: self.measured.clone(),
+            ..*self
         }
     }
 }

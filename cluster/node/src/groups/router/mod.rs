@@ -252,8 +252,8 @@ impl<M: RemoteMessage> GroupRouter<M> {
 
     fn with_member(&self, address: &Address, act: impl FnOnce(&Member<M>)) -> bool {
         let members = self.targets();
-        let found = members.iter().find(|member| member.address == *address);
-        found.map(act).is_some()
+        let found = members::position(&members, address);
+        found.map(|index| act(&members[index])).is_ok()
     }
 }
 
@@ -267,7 +267,10 @@ impl<M: RemoteMessage> Routes for GroupRouter<M> {
 
     fn targets(&self) -> Targets<Member<M>> {
         let inner = &*self.inner;
-        inner.members.locked().current(&inner.groups, &inner.group)
+        inner
+            .members
+            .locked()
+            .current(&inner.groups, &inner.group, &inner.balancer)
     }
 
     fn ask_error(error: Option<RemoteAskError>) -> GroupAskError {
