@@ -34,8 +34,13 @@ impl Tally {
     }
 }
 
+/// Returns whether this is a copy of the test that a [`Process`] has started.
+pub(super) fn is_replica() -> bool {
+    std::env::var_os(MARK).is_some()
+}
+
 pub(super) fn serve_if_replica() {
-    if std::env::var_os(MARK).is_none() {
+    if !is_replica() {
         return;
     }
     let serving = App::run("shop", async |app| {
@@ -66,7 +71,7 @@ pub(super) fn serve_if_replica() {
     std::process::exit(i32::from(code != ExitCode::SUCCESS));
 }
 
-fn body(port: u16, path: &str) -> String {
+pub(super) fn body(port: u16, path: &str) -> String {
     let response = http::request(("127.0.0.1", port), &format!("GET {path}"));
     let response = response.unwrap_or_else(|error| error.to_string());
     response.rsplit("\r\n\r\n").next().unwrap().into()

@@ -3,6 +3,7 @@
 mod allocations;
 mod dashboard;
 mod fleet;
+mod statements;
 mod table;
 
 use std::fs;
