@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use treewarden_bench_support::stats::Summary;
+use treewarden_bench_support::stats::{Summary, cell};
 
 use crate::systems::System;
 use crate::workload::{Size, Workload};
@@ -138,15 +138,5 @@ fn heading(system: System) -> &'static str {
         System::Treewarden => "**Treewarden**",
         System::Erlang => "Erlang",
         system => system.name(),
-    }
-}
-
-/// Formats a value with about three significant digits and no exponent.
-fn cell(value: Option<f64>) -> String {
-    match value.filter(|value| value.is_finite()) {
-        None => "-".to_owned(),
-        Some(value) if value >= 100.0 => format!("{value:.0}"),
-        Some(value) if value >= 10.0 => format!("{value:.1}"),
-        Some(value) => format!("{value:.2}"),
     }
 }

@@ -1,4 +1,4 @@
-//! Medians and percentiles of small samples.
+//! Medians and percentiles of small samples, and their format.
 
 /// The median and the range of a sample.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -36,6 +36,16 @@ pub fn median(values: impl IntoIterator<Item = f64>) -> Option<f64> {
 pub fn percentile<T: Copy>(sorted: &[T], percent: usize) -> T {
     let rank = (sorted.len() * percent).div_ceil(100).max(1);
     sorted[rank - 1]
+}
+
+/// Formats a value for a table, with about three significant digits and no exponent.
+pub fn cell(value: Option<f64>) -> String {
+    match value.filter(|value| value.is_finite()) {
+        None => "-".to_owned(),
+        Some(value) if value >= 100.0 => format!("{value:.0}"),
+        Some(value) if value >= 10.0 => format!("{value:.1}"),
+        Some(value) => format!("{value:.2}"),
+    }
 }
 
 #[cfg(test)]
