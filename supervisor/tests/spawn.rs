@@ -331,3 +331,51 @@ async fn future_that_is_aborted_before_its_start_never_runs() {
     stopped.unwrap();
     assert_eq!(log.take(), "");
 }
+
+#[tokio::test(start_paused = true)]
+async fn last_message_of_a_task_arrives_before_the_next_one_is_stopped() {
+    let (sent, received) = (Arc::new(Notify::new()), Arc::new(AtomicU32::new(0)));
+    let (awaited, count) = (sent.clone(), received.clone());
+    let consumer = Child::task("consumer", move |cx| {
+        let (awaited, count) = (awaited.clone(), count.clone());
+        async move {
+            cx.ready();
+            tokio::select! {
+                biased;
+                () = cx.cancelled() => {}
+                () = awaited.notified() => count.store(1, Ordering::Relaxed),
+            }
+            cx.cancelled().await;
+            Ok::<(), Failure>(())
+        }
+    });
+    let producer = Child::task("producer", move |cx| {
+        let sent = sent.clone();
+        async move {
+            cx.ready();
+            cx.cancelled().await;
+            sent.notify_one();
+            Ok::<(), Failure>(())
+        }
+    });
+
+    let supervisor = Supervisor::one_for_one("app").child(consumer);
+    start(supervisor.child(producer)).await.shutdown().await;
+    assert_eq!(received.load(Ordering::Relaxed), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn rejected_spawn_is_not_dropped_in_its_caller() {
+    let tree = start(Supervisor::dynamic("app").children_max(1)).await;
+    let _running = tree.spawn("job", std::future::pending::<()>);
+
+    // The caller may hold a lock that the destructor of this value takes.
+    let captured = Arc::new(());
+    let watched = Arc::downgrade(&captured);
+    let rejected = tree.spawn("job", move || {
+        let _ = Arc::strong_count(&captured);
+        async {}
+    });
+    assert_eq!(watched.strong_count(), 1);
+    assert!(!rejected.await.is_orderly());
+}

@@ -316,6 +316,7 @@ impl ChildKind for TaskKind {
         let mut reporter = ExitReporter(Some(readiness.clone()));
         let factory = self.factory.clone();
         let mut turn = self.turns.take_next();
+        let is_spawned = self.is_start_implied;
 
         let task = async move {
             turn.begin().await;
@@ -348,9 +349,14 @@ impl ChildKind for TaskKind {
             // After the exit, the supervisor has the last reference, and contains its drop.
             drop(factory);
 
-            // No code of the program runs here, so this task can handle the exit for the supervisor.
-            if let Some(exit) = reporter.finish(reason) {
-                child.observer.on_life_at_rest(exit);
+            // A spawned future that has finished its work can be removed in this task. Any other exit
+            // may stop or start a child, which must not overtake the tasks that this one has woken.
+            let is_done =
+                is_spawned && reason.is_orderly() && commands.latest() == ChildCommand::Run;
+            match reporter.finish(reason) {
+                Some(exit) if is_done => child.observer.on_life_at_rest(exit),
+                Some(exit) => child.observer.on_life(exit),
+                None => {}
             }
         };
         if child.options.dispatcher == Dispatcher::OwnThread && !env::is_simulated() {

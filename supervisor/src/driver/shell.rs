@@ -27,6 +27,7 @@
 
 use std::sync::{Arc, Weak};
 
+use tokio::runtime::Handle;
 use tokio::task::coop::consume_budget;
 use tokio::time::Instant;
 use treewarden_base::sync::MutexExt;
@@ -82,7 +83,16 @@ pub(crate) fn try_handle_inline(cell: &SupervisorCell, message: Message) -> Opti
     let Some(mut core) = cell.core.try_locked().filter(|core| core.is_free(cell)) else {
         return Some(message);
     };
-    // The caller may be on another runtime or on a plain thread.
+
+    // A rejection drops the closure of a spawn, whose caller may hold a lock that its values take.
+    if matches!(message, Message::Spawn(_)) && core.may_reject_child() {
+        return Some(message);
+    }
+
+    // The caller may be on another runtime or on a plain thread, but not on one that is exiting.
+    if Handle::try_current().is_err_and(|error| error.is_thread_local_destroyed()) {
+        return Some(message);
+    }
     let _runtime = cell.runtime.enter();
     core.guarded(cell, |core| core.handle(cell, message));
     if core.needs_its_task() {

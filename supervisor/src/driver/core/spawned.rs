@@ -148,6 +148,11 @@ impl Core {
         is_failure && cell.grace_period().is_none()
     }
 
+    /// Returns whether the supervisor is full or stopping.
+    pub(crate) fn may_reject_child(&self) -> bool {
+        self.is_full() || self.machine.stop_cause().is_some()
+    }
+
     /// Counts a child of `Tree::spawn` as started as soon as its task exists. Otherwise the next
     /// spawn would wait for that task, and a shutdown in the meantime would reject it. The task
     /// does not report its start.
