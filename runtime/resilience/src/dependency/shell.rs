@@ -52,17 +52,21 @@ impl Dependency {
 
             // The error can hold a resource, such as the connection of a response.
             drop(last_error);
-            let ended = {
-                let response = pin!(attempt(admitted.attempt).into_future());
-                before(timer.as_mut(), admitted.until, response).await
-            };
-            last_error = match ended {
-                Some(Ok(answer)) => {
-                    call.succeed(admitted, now());
-                    return Ok(answer);
+
+            // The block keeps the answer out of the backoff's state, so it need not be `Send`.
+            last_error = {
+                let ended = {
+                    let response = pin!(attempt(admitted.attempt).into_future());
+                    before(timer.as_mut(), admitted.until, response).await
+                };
+                match ended {
+                    Some(Ok(answer)) => {
+                        call.succeed(admitted, now());
+                        return Ok(answer);
+                    }
+                    Some(Err(error)) => Some(error),
+                    None => None,
                 }
-                Some(Err(error)) => Some(error),
-                None => None,
             };
 
             let failed = call.fail(admitted, last_error.as_ref().map(&classify), now());

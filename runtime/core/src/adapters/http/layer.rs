@@ -217,8 +217,7 @@ pin_project! {
         handled: Option<Scoped<F>>,
         cut_off: Option<Instant>,
         // Created if the response is not immediately ready.
-        #[pin]
-        timer: Option<Sleep>,
+        timer: Option<Pin<Box<Sleep>>>,
         otherwise: Refusal,
         is_grpc: bool,
     }
@@ -240,13 +239,13 @@ where
                 Poll::Ready(Ok(response)) => return Poll::Ready(Ok(response)),
                 Poll::Ready(Err(error)) => refusal_of(error),
                 Poll::Pending => {
-                    if this.timer.is_none() {
-                        this.timer.set(this.cut_off.map(sleep_until));
-                    }
-                    let Some(timer) = this.timer.as_pin_mut() else {
+                    let Some(cut_off) = *this.cut_off else {
                         return Poll::Pending;
                     };
-                    ready!(timer.poll(cx));
+                    let timer = this
+                        .timer
+                        .get_or_insert_with(|| Box::pin(sleep_until(cut_off)));
+                    ready!(timer.as_mut().poll(cx));
                     tracing::debug!("a request was cancelled, because it exceeded its deadline");
                     this.handled.set(None);
                     Refusal::TooLate
