@@ -210,7 +210,8 @@ impl<H, R: Reason> Machine<H, R> {
     /// Returns the earliest child in start order whose group restart is due.
     ///
     /// The origins before it are forgotten, so that each further event does not visit them again.
-    /// They can become due only through another exit or the end of a pause, which record them anew.
+    /// Such an origin can become due only after another exit or the end of a pause. Both events
+    /// record it again.
     fn earliest_due_origin(&mut self, now: Duration) -> Option<ChildKey> {
         loop {
             let origin = self.children.first_group_origin()?;

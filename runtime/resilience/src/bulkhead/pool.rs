@@ -88,8 +88,8 @@ impl Bulkhead {
         Ok(self.permit(weight))
     }
 
-    /// Like [`try_acquire`](Self::try_acquire), but counts no refusal, because the caller goes on to
-    /// wait. A free permit then needs neither a timer nor the time.
+    /// Like [`try_acquire`](Self::try_acquire), but a failure does not count as a refusal. Call it
+    /// before waiting, so that a free permit needs no timer and no clock read.
     #[doc(hidden)]
     #[must_use]
     pub fn take_if_free(&self, weight: u64) -> Option<Permit> {
